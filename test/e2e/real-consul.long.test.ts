@@ -132,21 +132,26 @@ void t.test('a snapshot of a real Consul can be inspected and restored', { skip 
   const file = `${temporaryDirectory(t)}/consul.snap`
   t.match(await consul.command(['snapshot', 'save', file]), { code: 0 })
   t.match(await run(['snapshot', 'inspect', file]), { code: 0, out: / KVS +3 [^]*\n muster does not restore:/ })
+  const previous = '44444444-4444-4444-8444-444444444444'
+  t.match(await run(['acl', 'token', 'create', `-secret=${previous}`, '-policy-name=global-management']), { code: 0 })
   t.match(await run(['snapshot', 'restore', file]), { code: 0 })
   const asConsul = { env: { CONSUL_HTTP_TOKEN: consulToken } }
   t.match(await run(['kv', 'get', 'app/flag'], asConsul), { out: 'on\n' }, "Consul's tokens are valid")
-  t.match(await run(['kv', 'get', 'app/flag']), { code: 1 }, 'the previous tokens are invalid')
+  t.match(await run(['kv', 'get', `-token=${previous}`, 'app/flag']), { code: 1 }, 'a previous token is invalid')
+  t.match(await run(['kv', 'get', 'app/flag']), { code: 0 }, "the token in the server's files is retained")
+  const retained = JSON.parse((await run(['acl', 'token', 'read', '-self', '-format=json'])).out) as object
   const shown = async (path: string): Promise<unknown> =>
     (await agent.api(path, { headers: { 'X-Consul-Token': consulToken } })).json()
   for (const [path, field] of [
     ['/v1/kv/?recurse', 'Key'],
-    ['/v1/acl/tokens', 'AccessorID'],
     ['/v1/acl/policies', 'ID'],
     ['/v1/acl/roles', 'ID'],
     ['/v1/query', 'ID'],
     ['/v1/catalog/service/db', 'ServiceID'],
   ] as const)
     t.strictSame(names(await shown(path), field), names(await consul.api('GET', path), field), path)
+  const tokens = [retained, ...(await consul.api<object[]>('GET', '/v1/acl/tokens'))]
+  t.strictSame(names(await shown('/v1/acl/tokens'), 'AccessorID'), names(tokens, 'AccessorID'))
 })
 
 void t.test('mirroring a real Consul resumes after a Consul restart and after lost permissions', { skip }, async t => {
