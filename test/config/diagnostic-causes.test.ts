@@ -13,6 +13,11 @@ t.test('config diagnostics name the likely cause, such as a file in the wrong fo
     ['json', '# a comment\nservice:\n  name: a\n', /^error .*looks like YAML/],
     ['json', '---\nservice: {}\n', /^error .*looks like YAML/],
     ['json', '# a comment\nservice { name = "a" }', /^error .*looks like HCL/],
+    ['json', '{\n<<<<<<< HEAD\na: 1\n=======\na: 2\n>>>>>>> b\n}', /^error .*Resolve the merge conflict/],
+    ['json', '{a: 1\r\n=======\r\n}', /^error .*Resolve the merge conflict/],
+    ['hcl', 'service {\n<<<<<<< HEAD\nport = 1\n}', /^error .*Resolve the merge conflict/],
+    ['hcl', 'node_name = "a"\n>>>>>>> b\n', /^error .*Resolve the merge conflict/],
+    ['json', '/*\n=======\n*/ {a: 1,,}', /^error .*Remove the extra comma/],
     ['json', '{ports: {http: 0}}', /^warning .*any free port; in Consul it turns the listener off/],
     ['json', '{telemetry: {dogstatsd_addr: "unix:///run/dsd.socket"}}', /^warning .*Unix socket/],
     ['json', '{recursors: ["dns.example", "dns.example:54"]}', /^$/],
@@ -32,4 +37,11 @@ t.test('validation reports a subdirectory whose config files are skipped, unless
   const messages = (...paths: string[]): string[] => validatePaths(paths).diagnostics.map(({ message }) => message)
   t.strictSame(messages(folder), [`${services} is not read: subdirectories are not searched`])
   t.strictSame(messages(folder, services), [])
+})
+
+t.test('the warning for a YAML file does not suggest renaming it', async t => {
+  const folder = temporaryDirectory(t)
+  for (const file of ['a.json', 'b.yaml', 'c.YML', 'd.jsn']) fs.writeFileSync(path.join(folder, file), '{}')
+  const hints = validatePaths([folder]).diagnostics.map(({ hint }) => hint)
+  t.match(hints, [/^YAML is not supported/, /^YAML is not supported/, /^rename it/])
 })

@@ -218,9 +218,12 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
   if (hidden.test(path.basename(file)))
     return finding('it is hidden', 'rename it so that it does not begin with a dot, or remove it')
   if (isPlain && formatOf(file, forced) === undefined) {
+    const remedy = /\.ya?ml$/i.test(file)
+      ? 'YAML is not supported: convert it to JSON or HCL'
+      : 'rename it, or pass -config-format to read every file'
     return finding(
       'its name does not end in .json, .json5 or .hcl',
-      'rename it, or pass -config-format to read every file; to turn it off without this warning, end its name in .disabled',
+      `${remedy}; to turn it off without this warning, end its name in .disabled`,
     )
   }
   if (!found.isSymbolicLink()) return finding(`it is ${kindOf(found)}`, 'remove it, or replace it with a file')

@@ -23,7 +23,14 @@ export function parseDocument(file: string, text: string, format: ConfigFormat, 
   const parsed = format === 'json' ? parseJson(file, text) : parseHclDocument(file, text, listKeys)
   return parsed.ok
     ? { ...parsed, diagnostics: [...parsed.diagnostics, ...singleBackslashes(file, text, format)] }
-    : parsed
+    : { ...parsed, diagnostics: parsed.diagnostics.map(one => withConflictHint(one, text)) }
+}
+
+/** Replaces the hint of a syntax error that is on one of git's conflict markers. */
+function withConflictHint(diagnostic: Diagnostic, text: string): Diagnostic {
+  const { code, at } = diagnostic
+  const line = code === 'syntax' && at !== undefined ? text.split('\n', at.line).at(-1) : undefined
+  return /^([<=>|])\1{6}(?:\s|$)/.test(line ?? '') ? { ...diagnostic, hint: 'resolve the merge conflict' } : diagnostic
 }
 
 const tooLarge = (file: string, length: number): Diagnostic =>
