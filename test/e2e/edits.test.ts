@@ -1,8 +1,9 @@
 import path from 'node:path'
 import t from 'tap'
-import { startAgent, writeConf } from '../support/agent-process.js'
+import { program, startAgent, writeConf } from '../support/agent-process.js'
 import { dig } from '../support/dig.js'
 import { muster } from '../support/muster.js'
+import { run as runProgram } from '../support/run.js'
 import { until } from '../support/until.js'
 
 const root = 'c0ffee00-0000-4000-8000-000000000001'
@@ -51,6 +52,15 @@ void t.test('reload shows what the watcher has applied, as far as the token may 
     out: '+ service web3  conf/web3.json:2\n    restored from its unchanged file\n',
     err: /^$/,
   })
+})
+
+void t.test('reload prints its errors after the list of earlier changes, which can be long', async t => {
+  const agent = await startAgent(t, { shortPaths: true })
+  writeConf(path.join(agent.conf, 'web3.json'), { service: { name: 'web3' } })
+  await until('the watcher has applied the file', () => agent.output().includes('file=conf/web3.json'))
+  writeConf(path.join(agent.conf, 'bad.json'), { service: { name: 'bad', prot: 80 } })
+  const reload = [process.execPath, program, 'reload', `-http-addr=127.0.0.1:${agent.http}`]
+  t.match(await runProgram('sh', ['-c', '"$@" 2>&1', 'sh', ...reload]), { code: 1, out: /service web3[^]*"prot"/ })
 })
 
 void t.test('explain names the invalid files that concern a service, also for root without a token', async t => {

@@ -45,8 +45,9 @@ export const command: CliCommand = {
       printJson(io, { ...report, ...(denials.length > 0 && { Denied: denials }) })
       return isApplied && isSynced ? 0 : 1
     }
+    io.out(alreadyAppliedLines(report, io.color))
     for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
-    io.out(alreadyAppliedLines(report, io.color) + changeLines(report, io.color))
+    io.out(changeLines(report, io.color))
     io.err(hiddenChangesNote(report))
     if (denials.length > 0) io.err(denialWarnings(denials))
     if (!isApplied) {
