@@ -116,11 +116,17 @@ export class Network {
       )
   }
 
-  /** Limits what a host receives to a rate such as `10mbit`. Returns a function that undoes it. */
+  /**
+   * Limits what a host receives from other hosts to a rate such as `10mbit`. The test's packets are exempt, because
+   * they stand for those of local programs. Returns a function that undoes it.
+   */
   async throttle(host: Host, rate: string): Promise<() => Promise<unknown>> {
     const device = `dev h${this.#hosts.indexOf(host) + 1}`
     const tc = (line: string) => ip(['netns', 'exec', this.#lan, 'tc', ...line.split(' ')])
-    await tc(`qdisc add ${device} root tbf rate ${rate} burst 64kb latency 50ms`)
+    await tc(`qdisc add ${device} root handle 1: htb default 1`)
+    await tc(`filter add ${device} parent 1: protocol ip u32 match ip src ${this.testAddress} flowid 1:`)
+    await tc(`class add ${device} parent 1: classid 1:1 htb rate 10gbit quantum 1514`)
+    await tc(`qdisc add ${device} parent 1:1 tbf rate ${rate} burst 64kb latency 50ms`)
     return () => tc(`qdisc del ${device} root`)
   }
 
