@@ -11,8 +11,8 @@ export interface System {
   readonly name: 'Linux' | 'macOS' | 'Windows'
   readonly node: string
   readonly program: string
-  /** The program that runs Windows programs, on Linux. */
-  readonly emulator?: string
+  /** The command that runs Windows programs, on Linux. */
+  readonly emulator?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
 

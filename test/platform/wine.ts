@@ -6,6 +6,9 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import type { System } from './machine.js'
 
+/** With address randomization, the heap sometimes takes an address that Wine needs, and Wine exits with 1. */
+const emulator = ['setarch', '--addr-no-randomize', 'wine'] as const
+
 /** Sets up Windows 10 under Wine, and unpacks muster's zip into a directory whose name has a space. */
 export function startWine(t: Test, zip: string): System {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-wine-'))
@@ -22,12 +25,12 @@ export function startWine(t: Test, zip: string): System {
     call('wineserver', '--kill')
     fs.rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
   })
-  call('wine', 'wineboot', '--init')
-  call('wine', 'winecfg', '-v', 'win10')
+  // This also sets up the prefix. `wineboot --init` would start a second service manager.
+  call(...emulator, 'winecfg', '-v', 'win10')
   call('python3', '-m', 'zipfile', '--extract', zip, `${directory}/Program Files`)
   const lib = path.join(directory, 'Program Files', path.basename(zip, '.zip'), 'lib/muster')
   mapStoreInChunks(path.join(lib, 'node_modules/lmdb'))
-  return { name: 'Windows', node: `${lib}/node.exe`, program: `${lib}/dist/muster.js`, emulator: 'wine', env }
+  return { name: 'Windows', node: `${lib}/node.exe`, program: `${lib}/dist/muster.js`, emulator, env }
 }
 
 /**
