@@ -42,7 +42,7 @@ After 2 seconds of warm-up, muster, the peer and the baseline take turns for 11 
 
 The rows in milliseconds have 11 rounds, after one for warm-up. Each file declares one service with a TTL check. A new file is timed from its rename into the directory until DNS answers, and Consul gets a \`consul reload\` for it. A command is timed from its start to its exit.
 
-The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For a command, it is \`node -e 0\`, whose time depends much on the build of Node.js. For memory, it is a process with only a timer. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
+The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For a command, it is \`node -e 0\`, whose time depends much on the build of Node.js. For memory, it is a process with only a timer. "Share of it" is muster's value divided by the baseline's. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
 
 ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'CPU'], compared)}
 
@@ -63,10 +63,14 @@ It then requests every GET route (except streams and profilers) and every DNS ty
 }
 
 const headlines = [
+  'a new file is served in DNS, among 1,000',
+  'validate, 5,000 files',
+  'validate, one file',
   'single server: DNS, 3 instances, A and SRV',
   'single server: health query, 3 instances',
   'client agent: PUT /v1/kv, 32 connections',
   'client agent: PUT /v1/kv, 1 connection',
+  'single server, 100 services: resident memory when idle',
   'single server: resident memory after the KV load',
   'client agent: resident memory when idle',
 ]
@@ -77,7 +81,7 @@ export function withHeadlines(readme: string, { peer, comparisons }: Pick<Run, '
     const found = comparisons.find(one => one.label === label)
     if (found === undefined) throw new Error(`the run has no row "${label}", which the README shows`)
     const { ratio, ours } = cellsOf(found)
-    // Unlike a rate, memory is much the same on every machine.
+    // A rate says little by itself, because the load generator shared the machine.
     return [label, found.unit === '/s' ? ratio : `${ratio} (${ours})`]
   })
   const figures = table(['Work', `muster ÷ ${peer}`], rows)

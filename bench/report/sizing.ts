@@ -32,12 +32,15 @@ const columns: Readonly<Record<string, (size: MeasuredSize) => string>> = {
 /** The size that muster is designed for. */
 const targetAgents = 10_000
 
-/** Extends the line through the two largest measured sizes to the target, unless that was measured. */
+/**
+ * Extends the line through the smallest and the largest measured size to the target, unless that was measured. Closer
+ * sizes would magnify the noise.
+ */
 function extrapolate(sizes: readonly MeasuredSize[]): MeasuredSize | undefined {
-  const [smaller, largest] = sizes.slice(-2)
-  if (smaller === undefined || largest === undefined || largest.agents >= targetAgents) return undefined
-  const steps = (targetAgents - largest.agents) / (largest.agents - smaller.agents)
-  const at = (key: keyof MeasuredSize): number => largest[key] + steps * (largest[key] - smaller[key])
+  const [smallest, largest] = [sizes[0], sizes.slice(1).at(-1)]
+  if (smallest === undefined || largest === undefined || largest.agents >= targetAgents) return undefined
+  const steps = (targetAgents - largest.agents) / (largest.agents - smallest.agents)
+  const at = (key: keyof MeasuredSize): number => largest[key] + steps * (largest[key] - smallest[key])
   return {
     agents: targetAgents,
     cpu: at('cpu'),
@@ -62,7 +65,7 @@ Measured for one minute on the busiest of three servers, with its etcd, while th
 
 ${rows.map(cells => `| ${cells.join(' | ')} |`).join('\n')}
 
-The simulated agents share the machine with the servers, which limits their number. The restart of all servers is measured with half of them, because reconnecting takes much more CPU. A row that is marked as extrapolated extends the line through the two rows above it. On a larger machine, run \`npm run bench -- scale=10000\`. Above 2,000 agents, first run \`sysctl net.ipv4.ip_local_port_range="10000 65535"\`, because all of them connect from one address.
+The simulated agents share the machine with the servers, which limits their number. The restart of all servers is measured with half of them, because reconnecting takes much more CPU. A row that is marked as extrapolated extends the line through the smallest and the largest measured size. On a larger machine, run \`npm run bench -- scale=10000\`. Above 2,000 agents, first run \`sysctl net.ipv4.ip_local_port_range="10000 65535"\`, because all of them connect from one address.
 
 Add the load of your applications. A blocking query that a program sends directly to a server takes ${short(costs.watchMegabytes * 1024)} KB, including its garbage, and ${short(costs.deliverySeconds * 1e6)} µs of CPU per change. A follower accepts ${short(costs.writeRate)} writes per second.
 `

@@ -3,7 +3,7 @@ import t from 'tap'
 import { ratioChart } from '../../bench/report/chart.js'
 import { withHeadlines } from '../../bench/report/page.js'
 import { sizingSection } from '../../bench/report/sizing.js'
-import { cellsOf } from '../../bench/support/row.js'
+import { cellsOf, type Comparison } from '../../bench/support/row.js'
 
 t.test('a benchmark comparison reports the median of the per-round ratios, not the ratio of the medians', async t => {
   t.hasStrict(
@@ -51,7 +51,7 @@ t.test("the benchmark's sizing table extrapolates to 10,000 agents unless they w
     listBytes: 280 * agents,
   })
   t.match(
-    sizingSection(costs, [100, 1000, 5000].map(sizeOf)),
+    sizingSection(costs, [sizeOf(100), { ...sizeOf(1000), cpu: 0.1 }, sizeOf(5000)]),
     '| 10,000, **extrapolated** | 21% of a core | 1,200 MB | 10,000 | 400 KB/s | 300 bytes | 2,800 KB |',
   )
   t.notMatch(sizingSection(costs, [5000, 10_000].map(sizeOf)), '**extrapolated**')
@@ -59,10 +59,10 @@ t.test("the benchmark's sizing table extrapolates to 10,000 agents unless they w
 
 t.test("the README's performance table has the same figures as the benchmark page", async t => {
   const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
-  const rows = page.matchAll(/^\| (.+?) \| ([\d,.]+)(\/s| MB) \|.*\*\*([\d.]+)\*\*/gm)
+  const rows = page.matchAll(/^\| (.+?) \| ([\d,.]+)(\/s| ms| MB) \|.*\*\*([\d.]+)\*\*/gm)
   const comparisons = [...rows].map(([, label = '', ours = '', unit, ratio]) => ({
     label,
-    unit: unit === '/s' ? ('/s' as const) : (' MB' as const),
+    unit: unit as Comparison['unit'],
     ours: Number(ours.replaceAll(',', '')),
     peer: { value: 0, ratios: [Number(ratio)] },
   }))
