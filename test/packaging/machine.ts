@@ -26,10 +26,16 @@ export interface Machine {
 /** The programs of the tutorial, and those that muster recommends or integrates with. */
 const packages = [
   ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils', 'iproute2'],
-  ...['dnsmasq', 'unbound', 'bind9', 'systemd-resolved', 'logrotate', 'sudo', 'libatomic1'],
+  ...['dnsmasq', 'unbound', 'bind9', 'sudo', 'libatomic1'],
   // debootstrap does not resolve the virtual package through which Ansible depends on the last one.
   ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
 ]
+
+/**
+ * Installed after debootstrap, which cannot order the dependencies of logrotate on Debian 13. systemd-resolved replaces
+ * /etc/resolv.conf, which apt needs until then.
+ */
+const aptPackages = ['logrotate', 'systemd-resolved']
 
 /** Services that Debian enables with those packages. They are disabled, and each test starts the one that it needs. */
 const services = ['etcd', 'dnsmasq', 'unbound', 'named', 'systemd-resolved']
@@ -38,9 +44,11 @@ const environment = ['HOME=/root', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin
 
 /** Boots a machine, which is removed when the test ends. */
 export async function bootMachine(t: Test): Promise<Machine> {
-  const base = await debianRoot('debian', [`--include=${packages.join(',')}`], staging =>
-    must('chroot', [staging, 'systemctl', 'disable', ...services]),
-  )
+  const base = await debianRoot('debian', [`--include=${packages.join(',')}`], async staging => {
+    await must('chroot', [staging, 'apt-get', 'update'])
+    await must('chroot', [staging, 'apt-get', 'install', '--yes', '--no-install-recommends', ...aptPackages])
+    await must('chroot', [staging, 'systemctl', 'disable', ...services])
+  })
   return boot(t, await mountOverlay(t, base), '--private-network')
 }
 
