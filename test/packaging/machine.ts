@@ -44,7 +44,8 @@ const environment = ['HOME=/root', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin
 
 /** Boots a machine, which is removed when the test ends. */
 export async function bootMachine(t: Test): Promise<Machine> {
-  const base = await debianRoot('debian', [`--include=${packages.join(',')}`], async staging => {
+  const name = `debian-${aptPackages.join('-')}`
+  const base = await debianRoot(name, [`--include=${packages.join(',')}`], async staging => {
     await must('chroot', [staging, 'apt-get', 'update'])
     await must('chroot', [staging, 'apt-get', 'install', '--yes', '--no-install-recommends', ...aptPackages])
     await must('chroot', [staging, 'systemctl', 'disable', ...services])
