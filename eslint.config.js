@@ -174,6 +174,10 @@ export default tseslint.config(
       'no-restricted-properties': [
         'error',
         { object: 'Math', property: 'random', message: 'Use newRandom of test/support/seeded.ts.' },
+        {
+          property: 'testdir',
+          message: 'Use temporaryDirectory of test/support: tap can remove a testdir before it runs the teardowns.',
+        },
       ],
     },
   },

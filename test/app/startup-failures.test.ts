@@ -5,12 +5,13 @@ import path from 'node:path'
 import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { musterProcess as muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 const quick = ['-http-port=0', '-dns-port=0', '-bind=127.0.0.1'] as const
 
 void t.test('an unusable data directory fails startup with the cause and a hint, and no stack trace', async t => {
-  const folder = t.testdir({ file: 'x', taken: { registered: 'a file in the place of a folder' } })
+  const folder = temporaryDirectory(t, { file: 'x', taken: { registered: 'a file in the place of a folder' } })
   for (const [dataDir, why] of [
     [path.join(folder, 'file'), /file already exists/],
     [path.join(folder, 'file', 'below'), /not a directory/],
@@ -31,7 +32,7 @@ void t.test('a log file that cannot be written fails startup with a hint', async
     'agent',
     ...quick,
     '-dev',
-    `-log-file=${path.join(t.testdir({ file: '' }), 'file', 'agent.log')}`,
+    `-log-file=${path.join(temporaryDirectory(t, { file: '' }), 'file', 'agent.log')}`,
   ])
   t.equal(code, 1)
   t.match(err, /^==> cannot write the log file .*\n {4}set log_file to a path/)
@@ -47,7 +48,7 @@ void t.test('a second agent on the same data directory fails to start and change
   await agent.api('/v1/agent/reload', { method: 'PUT' })
   await until('the last valid config is saved', () => state()[0]?.includes('web.json'))
   const before = state()
-  const conf = t.testdir({ 'other.json': '{"service": {"name": "other"}}', 'broken.json': '{' })
+  const conf = temporaryDirectory(t, { 'other.json': '{"service": {"name": "other"}}', 'broken.json': '{' })
   const rejected = await muster(['agent', ...quick, `-data-dir=${agent.dataDir}`, `-config-dir=${conf}`])
   t.equal(rejected.code, 1, 'with a broken file')
   fs.rmSync(path.join(conf, 'broken.json'))
@@ -62,7 +63,7 @@ void t.test('a second agent on the same data directory fails to start and change
 })
 
 void t.test('the PID file of a running agent blocks startup; a stale or invalid PID file is replaced', async t => {
-  const pidFile = path.join(t.testdir({}), 'pid')
+  const pidFile = path.join(temporaryDirectory(t), 'pid')
   const agent = await startAgent(t, { dev: true, flags: [`-pid-file=${pidFile}`] })
   t.equal(fs.readFileSync(pidFile, 'utf8'), `${agent.child.pid ?? 0}\n`)
   const second = await muster(['agent', ...quick, '-dev', `-pid-file=${pidFile}`])
@@ -130,7 +131,7 @@ void t.test('an address that cannot be bound fails startup with the cause and th
 })
 
 void t.test("startup fails if the bind address is not local, or if a server's cluster port is in use", async t => {
-  const folder = t.testdir({})
+  const folder = temporaryDirectory(t)
   const away = await muster([
     'agent',
     '-bind=192.0.2.77',
@@ -163,7 +164,7 @@ void t.test("startup fails if the bind address is not local, or if a server's cl
 })
 
 void t.test('a server that is configured for a cluster fails to start if etcd is not installed', async t => {
-  const none = path.join(t.testdir({}), 'no-etcd-here')
+  const none = path.join(temporaryDirectory(t), 'no-etcd-here')
   for (const flags of [['-bootstrap-expect=3'], ['-retry-join=127.0.0.9']]) {
     const { code, err } = await muster([
       'agent',
@@ -174,7 +175,7 @@ void t.test('a server that is configured for a cluster fails to start if etcd is
       '-serf-wan-port=0',
       '-hcl',
       `store { etcd { program = "${none}" } }`,
-      `-data-dir=${path.join(t.testdir({}), 'data')}`,
+      `-data-dir=${path.join(temporaryDirectory(t), 'data')}`,
     ])
     t.equal(code, 1)
     t.match(

@@ -16,6 +16,7 @@ import {
 } from '../../src/backup/index.js'
 import { packTar } from '../../src/backup/tar.js'
 import fc from '../support/fast-check.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { unpackTar } from '../support/unpack-tar.js'
 
 const meta = { ID: '3-61-1795365059157', Index: 61, Term: 3, Build: '0.1.0', Datacenter: 'dc1' }
@@ -201,7 +202,7 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
 })
 
 void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files', async t => {
-  const folder = t.testdir()
+  const folder = temporaryDirectory(t)
   fs.writeFileSync(path.join(folder, 'x.snap'), await writeArchive({ meta, records: [record('kv/a', 'one')] }, at))
   t.equal(
     execFileSync('tar', ['tzf', 'x.snap'], { cwd: folder, encoding: 'utf8' }),
@@ -216,7 +217,7 @@ void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files
 })
 
 void t.test('the test helper that unpacks tar files reads an archive written by tar(1)', t => {
-  const folder = t.testdir({ 'a.txt': 'one', 'sub': { 'b.txt': 'x'.repeat(600) } })
+  const folder = temporaryDirectory(t, { 'a.txt': 'one', 'sub': { 'b.txt': 'x'.repeat(600) } })
   execFileSync('tar', ['cf', 'x.tar', '--format=ustar', 'a.txt', 'sub'], { cwd: folder })
   t.strictSame(
     unpackTar(fs.readFileSync(path.join(folder, 'x.tar'))).map(({ name, data }) => [name, data.length]),

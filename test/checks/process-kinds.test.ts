@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { kinds, type CheckResult } from '../../src/checks/index.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { context, plainTls } from './definition.js'
 
@@ -48,7 +49,7 @@ void t.test('the output of a script check is truncated to its last bytes', async
 })
 
 void t.test('a script check that cannot start turns critical at once, ignoring the failure thresholds', async t => {
-  const dir = t.testdir({ plain: 'no program' })
+  const dir = temporaryDirectory(t, { plain: 'no program' })
   t.strictSame(await script(['no-such-program-here']), {
     status: 'critical',
     output: 'cannot start "no-such-program-here": executable file not found in $PATH',
@@ -64,7 +65,7 @@ void t.test('a script check that cannot start turns critical at once, ignoring t
 })
 
 void t.test("the timeout of a script check kills the script's whole process group", async t => {
-  const dir = t.testdir({})
+  const dir = temporaryDirectory(t)
   const pids = join(dir, 'pids')
   const result = await script(
     ['sh', '-c', `sleep 600 & echo $! > ${pids}; sh -c 'echo $$ >> ${pids}; echo begun; sleep 600; true'`],
@@ -82,14 +83,14 @@ void t.test("the timeout of a script check kills the script's whole process grou
 })
 
 void t.test('a script check times out even if a grandchild has left the process group', async t => {
-  const dir = t.testdir({})
+  const dir = temporaryDirectory(t)
   const result = await script(['setsid', '--fork', 'sh', '-c', `echo $$ > ${join(dir, 'pid')}; exec sleep 600`], 400)
   t.match(result, { status: 'critical', output: 'Timed out (400ms) running check' })
   process.kill(Number(await readFile(join(dir, 'pid'), 'utf8')), 'SIGKILL')
 })
 
 void t.test('aborting a script check kills the process', async t => {
-  const dir = t.testdir({})
+  const dir = temporaryDirectory(t)
   const abort = new AbortController()
   const pidFile = join(dir, 'pid')
   const args = ['sh', '-c', `echo $$ > ${pidFile}; sleep 600`]
@@ -104,7 +105,7 @@ void t.test('aborting a script check kills the process', async t => {
 })
 
 void t.test('an os_service check maps the state of the systemd unit to a status', async t => {
-  const dir = t.testdir({})
+  const dir = temporaryDirectory(t)
   const systemctl = join(dir, 'systemctl')
   const path = process.env.PATH ?? ''
   t.teardown(() => {
@@ -135,7 +136,7 @@ void t.test('an os_service check maps the state of the systemd unit to a status'
   ] as const)
     t.strictSame(await check(service), { status, output })
   t.match(await check('slow', 100), { status: 'critical', output: 'systemctl did not answer within 100ms' })
-  process.env.PATH = t.testdirName + '/nothing'
+  process.env.PATH = join(dir, 'nothing')
   t.strictSame(await check('ok'), {
     status: 'critical',
     output: 'cannot ask systemd about "ok": there is no systemctl in $PATH',

@@ -1,8 +1,9 @@
 import t from 'tap'
 import { musterProcess as muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 t.test('muster check-config reports each Consul config key as supported, renamed or without effect', async t => {
-  const cwd = t.testdir({
+  const cwd = temporaryDirectory(t, {
     'consul.d': {
       'consul.hcl': [
         'data_dir = "/opt/consul"',
@@ -45,7 +46,7 @@ t.test('muster check-config reports each Consul config key as supported, renamed
 })
 
 t.test('muster check-config first lists the config keys that prevent startup, and exits with 1', async t => {
-  const cwd = t.testdir({
+  const cwd = temporaryDirectory(t, {
     'cloud.hcl': 'server = true\nretry_join = ["provider=azure tag_name=a tag_value=b"]',
     'half.json': '{"service": ',
   })

@@ -7,10 +7,11 @@ import { withoutNodeOptions, program, startAgent, writeConf } from '../support/a
 import { commandLine } from '../support/command-line.js'
 import { EmptyArray } from '../support/empty.js'
 import { muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 t.test('muster validate exits with 0 on warnings, unless -strict is given', async t => {
-  const folder = t.testdir({ without: {}, empty: { 'web.json': '// later' }, good: { 'web.json': '{}' } })
+  const folder = temporaryDirectory(t, { without: {}, empty: { 'web.json': '// later' }, good: { 'web.json': '{}' } })
   for (const [name, code] of [
     ['without', 'empty-directory'],
     ['empty', 'empty-file'],

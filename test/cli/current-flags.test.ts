@@ -6,13 +6,14 @@ import { master, serveAcl } from '../http/acl/served.js'
 import { FakeOperator } from '../http/support/fake-operator.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 // The commands and flags that Consul added after 1.10.
 
 void t.test('the CLI supports the commands and flags that Consul added after 1.10', async t => {
   const { port, ok, membership } = await serveAcl(t, { consulVersion: '1.21' })
   membership.operator = new FakeOperator()
-  const cwd = t.testdir({ 'node.hcl': 'TemplatedPolicy "builtin/node" { Name = "n2" }' })
+  const cwd = temporaryDirectory(t, { 'node.hcl': 'TemplatedPolicy "builtin/node" { Name = "n2" }' })
   const run = (line: string) => commandLine(line.split(' '), { port, cwd, env: { CONSUL_HTTP_TOKEN: master } })
   const out = async (line: string): Promise<string> => {
     const outcome = await run(line)

@@ -52,12 +52,12 @@ t.test('muster doctor lists each problem that prevents an agent from starting, w
   await new Promise(resolve => taken.once('listening', resolve))
   t.teardown(() => taken.close())
   const { port } = taken.address() as net.AddressInfo
-  const conf = t.testdir({
+  const conf = temporaryDirectory(t, {
     'agent.json': JSON.stringify({
       server: true,
       bootstrap_expect: 3,
       bind_addr: '127.0.0.1',
-      data_dir: t.testdirName,
+      data_dir: temporaryDirectory(t),
       ports: { http: port, dns: -1, serf_lan: 0, serf_wan: -1, server: 0 },
       store: { etcd: { program: '/nowhere/etcd' } },
       cert_file: '/nowhere/cert.pem',
@@ -104,7 +104,7 @@ t.test('muster doctor learns the directories of an agent that was started elsewh
   writeConf(path.join(agent.conf, 'tls.json'), '{')
   t.match((await findingsOf(agent.http))('configuration'), [/^bad: 1 error .* in 2 files/])
 
-  const other = t.testdir({ 'agent.json': '{}' })
+  const other = temporaryDirectory(t, { 'agent.json': '{}' })
   t.strictSame((await findingsOf(agent.http, other))('configuration'), [`good: 1 file in ${other}`])
 })
 

@@ -5,6 +5,7 @@ import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { isRunning } from '../support/processes.js'
 import { startCommand } from '../support/running-command.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 t.test('muster exec runs a command on the matching servers and client agents that allow remote exec', async t => {
@@ -46,7 +47,7 @@ t.test('muster exec runs a command on the matching servers and client agents tha
   await c2.stop()
   await c2.start()
   await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
-  const file = path.join(t.testdir(), 'pid')
+  const file = path.join(temporaryDirectory(t), 'pid')
   const exec = startCommand(t, { address: c1.address, http: 8500 }, 'exec', `echo $$ > ${file}.$$; exec sleep 1000`)
   const pids = (): number[] => fs.readdirSync(path.dirname(file)).map(name => Number(name.split('.').at(-1)))
   await until('two agents run the command', () => pids().length === 2)

@@ -6,6 +6,7 @@ import { startAgent } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
 import { muster } from '../support/muster.js'
 import { startCommand } from '../support/running-command.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 interface Entry {
@@ -94,7 +95,7 @@ t.test('empty responses to blocking queries do not extend the -wait timeout of m
 
 t.test('muster exec runs no command if it is interrupted before it fires the remote-exec event', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'exec.json': { disable_remote_exec: false } } })
-  const file = path.join(t.testdir(), 'ran')
+  const file = path.join(temporaryDirectory(t), 'ran')
   const exec = startCommand(t, agent, 'exec', '-verbose', '-wait-repl=60s', `touch ${file}`)
   await until(
     'the job is written',

@@ -5,11 +5,12 @@ import path from 'node:path'
 import t from 'tap'
 import { writeArchive } from '../../src/backup/index.js'
 import { muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const record = (key: string, value: string) => ({ key, value: Buffer.from(value), created: 1, modified: 1 })
 
 t.test('snapshot commands reject invalid arguments and files with a hint', async t => {
-  const folder = t.testdir({ 'junk.snap': 'junk', 'empty.snap': '' })
+  const folder = temporaryDirectory(t, { 'junk.snap': 'junk', 'empty.snap': '' })
   const file = (name: string): string => path.join(folder, name)
   for (const [args, message, advice] of [
     [['save'], 'Missing FILE argument', /usage: muster snapshot save/],
@@ -38,7 +39,7 @@ t.test('snapshot commands reject invalid arguments and files with a hint', async
 })
 
 t.test('snapshot inspect totals records by type, and keys by prefix', async t => {
-  const file = path.join(t.testdir(), 'x.snap')
+  const file = path.join(temporaryDirectory(t), 'x.snap')
   const meta = { ID: '3-61-1', Index: 61, Term: 3, Build: '0.1.0', Datacenter: 'dc1' }
   const records = [
     record('kv/app/a/x', '1'),
@@ -93,7 +94,7 @@ t.test('against a Consul agent, snapshot save writes only a complete archive, an
       }),
   )
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${(server.address() as AddressInfo).port}` }
-  const folder = t.testdir()
+  const folder = temporaryDirectory(t)
   const file = path.join(folder, 'consul.snap')
   t.match(await muster(['snapshot', 'save', file], { env }), {
     code: 0,

@@ -4,6 +4,7 @@ import t from 'tap'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 import { needs } from '../support/needs.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const tokenHeader = 'x-consul-token'
 
@@ -72,7 +73,7 @@ t.test("if ACLs filter out a whole result, the CLI prints the agent's permission
 })
 
 t.test('-token and -token-file take precedence over a token file from the environment', async t => {
-  const cwd = t.testdir({ 'a.token': 'of-a\n', 'b.token': 'of-b\n' })
+  const cwd = temporaryDirectory(t, { 'a.token': 'of-a\n', 'b.token': 'of-b\n' })
   const env = { MUSTER_HTTP_TOKEN_FILE: path.join(cwd, 'a.token'), CONSUL_HTTP_TOKEN: 'of-consul' }
   const cases: readonly (readonly [flags: readonly string[], token: string])[] = [
     [[], 'of-a'],

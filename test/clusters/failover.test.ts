@@ -4,6 +4,7 @@ import type { ClusterAgent } from '../support/cluster-agent.js'
 import { startCluster } from '../support/cluster.js'
 import { startNetwork } from '../support/net.js'
 import { someOf } from '../support/property-runs.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { Ledger, waitForAllAlive, followers } from './ledger.js'
 import { readinessLevels } from './readiness-levels.js'
@@ -56,7 +57,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
     for (const agent of [...remaining, client]) await ledger.write(agent)
     for (const agent of [...remaining, client])
       await until(`${agent.name} is ready without it`, async () => (await agent.api('/v1/agent/ready')).status === 200)
-    const file = path.join(t.testdir(), 'stale.snap')
+    const file = path.join(temporaryDirectory(t), 'stale.snap')
     // Run concurrently, because each waits several seconds for a leader.
     const [consistent, peers, saved] = await Promise.all([
       leader.api('/v1/kv/ledger/0?consistent', { signal: AbortSignal.timeout(15_000) }).catch(() => undefined),

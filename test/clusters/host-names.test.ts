@@ -4,6 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import {
   addMachine,
@@ -36,7 +37,7 @@ const problemOf = (agent: ClusterAgent, code: string): Promise<string> =>
   })
 
 void t.test('the first server retains its name, also if it has no record of it, as after 0.4.0', async t => {
-  const conf = { 'a.json': { ...quick, service: { name: 'web' }, snapshots: { directory: t.testdir() } } }
+  const conf = { 'a.json': { ...quick, service: { name: 'web' }, snapshots: { directory: temporaryDirectory(t) } } }
   const agent = await newCluster(t).add({ name: 's1', role: 'unconfigured', conf })
   await boot(agent, 'debian')
   t.match(await agent.cli('init'), { code: 0 })

@@ -9,6 +9,7 @@ import { encodeEvidence, readEvidence } from '../../src/cluster/membership/probe
 import { encodeServerReadiness, readServerReadiness } from '../../src/cluster/membership/server-readiness.js'
 import { encodeHelloResponse, readHelloResponse } from '../../src/cluster/server-messages.js'
 import { decodeRecord, encodeRecord } from '../../src/store/etcd/client/read-lease/record.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** Tests that `value` is encoded as `wire`, with the same key order, and decoded again. */
 function roundTrip<Value>(
@@ -116,7 +117,7 @@ void t.test('the catalog updates streamed to client agents have the field names 
 })
 
 void t.test('a server writes its bootstrap state to servers.json with the field names of earlier releases', t => {
-  const files = directoryFiles(t.testdir())
+  const files = directoryFiles(temporaryDirectory(t))
   const vote = { to: 'a', token: 't' }
   const data = { bootstrap: { vote, decided: true }, known: [], joining: true } as const
   FormationRecord.open(files).set(data)

@@ -7,6 +7,7 @@ import { contributionOf } from '../../src/config/combine/contribution.js'
 import { entriesOf } from '../../src/config/complete/entries.js'
 import { report, summary, validatePaths, validateText } from '../../src/config/index.js'
 import type { ConfigFormat } from '../../src/config/index.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 // A file with thousands of errors must load as fast as a valid file. Instead of measuring time, these tests count the
 // messages that are formatted, the names that are compared and the text that is quoted.
@@ -160,7 +161,7 @@ for (const [name, text] of [
 }
 
 t.test('a config file over 16 MiB is rejected with a hint to split it', t => {
-  const file = path.join(t.testdir(), 'web.json')
+  const file = path.join(temporaryDirectory(t), 'web.json')
   fs.writeFileSync(file, '')
   fs.truncateSync(file, 16 * 1024 * 1024 + 1)
   t.match(validatePaths([file]).diagnostics, [

@@ -4,6 +4,7 @@ import t from 'tap'
 import { changeDetails, defineService, difference, parseServiceText, readRedactedFile } from '../../src/config/index.js'
 import { maskDiagnostics, maskExpanded } from '../../src/config/read/mask-diagnostics.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { openConf } from './support.js'
 
 const secret = 'Zq8vXw3kLm9pRt2y'
@@ -49,7 +50,7 @@ void t.test('the details of a change mask secrets in names, in old values and in
 })
 
 void t.test('a config file is shown without its secrets, and on request without its comments', async t => {
-  const folder = t.testdir({ 'a.json': `{token: "${secret}"} // a note` })
+  const folder = temporaryDirectory(t, { 'a.json': `{token: "${secret}"} // a note` })
   const file = { path: path.join(folder, 'a.json'), format: 'json' } as const
   t.match((await readRedactedFile(file))?.text, /^\{token: "\W+"\} \/\/ a note$/)
   t.notMatch((await readRedactedFile(file, { masksComments: true }))?.text ?? 'note', /note|Xw3k/)

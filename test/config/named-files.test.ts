@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { readTemplateFiles, type Diagnostic } from '../../src/config/index.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { configWith } from './example-configs.js'
 import { openConf } from './support.js'
 
@@ -38,8 +39,9 @@ t.test('a file that a setting names gets no warning, and an unrelated file still
 })
 
 t.test('a file that a flag names gets no warning', t => {
-  const flag = `-pid-file=${path.join(t.testdirName, 'muster.pid')}`
-  t.strictSame(skippedNames(openConf(t, { 'muster.pid': '1' }, [flag]).source.load()), [])
+  const directory = temporaryDirectory(t, { 'muster.pid': '1', 'other.pid': '1' })
+  const flags = [`-config-dir=${directory}`, `-pid-file=${path.join(directory, 'muster.pid')}`]
+  t.strictSame(skippedNames(openConf(t, {}, flags).source.load()), ['other.pid'])
   t.end()
 })
 
@@ -72,7 +74,7 @@ t.test('a subdirectory gets no warning if it is named, or if all its config file
 })
 
 t.test('muster template does not warn about the source of a template in its config directory', t => {
-  const directory = t.testdir({ 'web.ctmpl': '{{ key "a" }}', 'unused.ctmpl': '{{ key "a" }}' })
+  const directory = temporaryDirectory(t, { 'web.ctmpl': '{{ key "a" }}', 'unused.ctmpl': '{{ key "a" }}' })
   const template = { source: path.join(directory, 'web.ctmpl'), destination: 'out' }
   fs.writeFileSync(path.join(directory, 'a.json'), JSON.stringify({ template }))
   const files = readTemplateFiles([directory], { required: [], inline: '', validate: () => undefined })

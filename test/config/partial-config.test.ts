@@ -4,6 +4,7 @@ import t from 'tap'
 import { validatePaths, validateText } from '../../src/config/index.js'
 import type { Validation } from '../../src/config/index.js'
 import { EmptyArray } from '../support/empty.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 // Each config is valid as one file of a larger configuration, but invalid as the only file of a directory.
 const partialConfigs: readonly (readonly [
@@ -39,7 +40,7 @@ const found = ({ diagnostics }: Validation): string[] => diagnostics.map(({ seve
 
 for (const [name, code, content, [services, checks]] of partialConfigs) {
   t.test(`${name} is a warning when validating its file alone, and an error when validating its directory`, t => {
-    const folder = t.testdir()
+    const folder = temporaryDirectory(t)
     const file = path.join(folder, 'part.json')
     const text = JSON.stringify(content)
     fs.writeFileSync(file, text)
@@ -75,7 +76,7 @@ t.test('the number of checks that validation reports includes checks nested in s
     checks: [{ ttl: '20s' }, { tcp: '127.0.0.1:1', interval: '10s' }],
   }
   const text = JSON.stringify({ service, checks: [{ name: 'node', ttl: '10s' }] })
-  const file = path.join(t.testdir({ 'web.json': text }), 'web.json')
+  const file = path.join(temporaryDirectory(t, { 'web.json': text }), 'web.json')
   t.match(validatePaths([path.dirname(file)]), { services: 1, checks: 4, diagnostics: EmptyArray })
   t.match(validateText('web.json', text, 'json'), { services: 1, checks: 4, diagnostics: EmptyArray })
   t.end()
@@ -107,7 +108,7 @@ t.test('validation warns about a cycle of alias checks, within one config file a
     validateText('web.json', JSON.stringify({ services: [alias('a', 'b'), alias('b', 'a')] }), 'json').diagnostics,
     [{ severity: 'warning', code: 'alias-circle', message, at: { line: 1, column: 14 } }],
   )
-  const folder = t.testdir({
+  const folder = temporaryDirectory(t, {
     'a.json': JSON.stringify({ service: alias('a', 'b') }),
     'b.json': JSON.stringify({ service: alias('b', 'a') }),
   })

@@ -5,6 +5,7 @@ import { validatePaths, validateText } from '../../src/config/index.js'
 import type { ConfigLoad } from '../../src/config/index.js'
 import { isBlankText } from '../../src/config/read/blank-text.js'
 import { needs, needsSymlinks } from '../support/needs.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
 // A config file that is empty, half written or temporarily missing must not remove services or checks.
@@ -83,7 +84,7 @@ t.test('a config file that is removed and recreated empty does not fall back to 
 })
 
 t.test('a config directory without config files causes a warning and declares no services', t => {
-  const folder = t.testdir({ 'notes.txt': '' })
+  const folder = temporaryDirectory(t, { 'notes.txt': '' })
   t.match(
     validatePaths([folder])
       .diagnostics.map(({ severity, code }) => `${severity} ${code}`)

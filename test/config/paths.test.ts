@@ -4,12 +4,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { validatePaths } from '../../src/config/index.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
 const web = (port: number): string => JSON.stringify({ service: { name: 'web', port } })
 
 t.test('only regular config files directly inside a directory are read', t => {
-  const folder = t.testdir({
+  const folder = temporaryDirectory(t, {
     'a.json': '{}',
     'B.JSON': '{}',
     'c.json5': '{}',
@@ -20,9 +21,9 @@ t.test('only regular config files directly inside a directory are read', t => {
     '.g.json.swp': '{',
     'h.json.bak': '{',
     'sub.json': { 'inside.json': '{' },
-    'link.json': t.fixture('symlink', 'a.json'),
-    'folder-link.json': t.fixture('symlink', 'sub.json'),
   })
+  fs.symlinkSync('a.json', path.join(folder, 'link.json'))
+  fs.symlinkSync('sub.json', path.join(folder, 'folder-link.json'))
   const { files, diagnostics } = validatePaths([folder])
   t.strictSame(
     files.map(file => path.basename(file)),
@@ -39,7 +40,7 @@ t.test('only regular config files directly inside a directory are read', t => {
 
 t.test('the files of a config directory are read in byte order of their names', t => {
   const names = ['a.json', 'Z.json', 'ä.json', '10.json', '9.json', '\u{1f600}.json', '\ufb01.json']
-  const folder = t.testdir(Object.fromEntries(names.map(name => [name, '{}'])))
+  const folder = temporaryDirectory(t, Object.fromEntries(names.map(name => [name, '{}'])))
   const expected = [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
   t.strictSame(
     validatePaths([folder]).files.map(file => path.basename(file)),
@@ -49,7 +50,7 @@ t.test('the files of a config directory are read in byte order of their names', 
 })
 
 t.test('a named pipe in a config directory is reported without blocking the load', t => {
-  const folder = t.testdir({ 'a.json': '{}' })
+  const folder = temporaryDirectory(t, { 'a.json': '{}' })
   execFileSync('mkfifo', [path.join(folder, 'x.json')])
   fs.symlinkSync(path.join(folder, 'nowhere.json'), path.join(folder, 'y.json'))
   const { files, diagnostics } = validatePaths([folder])
@@ -71,7 +72,7 @@ t.test('a named pipe in a config directory is reported without blocking the load
 })
 
 t.test('config files and directories are read in the given order, each file once', t => {
-  const folder = t.testdir({ 'conf': { 'a.json': web(1) }, 'b.json': '{"service": {"name": "b"}}' })
+  const folder = temporaryDirectory(t, { 'conf': { 'a.json': web(1) }, 'b.json': '{"service": {"name": "b"}}' })
   const [conf, a, b] = [path.join(folder, 'conf'), path.join(folder, 'conf', 'a.json'), path.join(folder, 'b.json')]
   t.strictSame(validatePaths([b, conf, a]).files, [b, a])
   t.strictSame(validatePaths([a, b, `${conf}/`]).files, [a, b])
@@ -80,7 +81,7 @@ t.test('config files and directories are read in the given order, each file once
 })
 
 t.test('a missing config path is an error, and so is an unknown extension unless a format is forced', t => {
-  const folder = t.testdir({ 'a.conf': 'service { name = "x" }', 'b.json': '{}' })
+  const folder = temporaryDirectory(t, { 'a.conf': 'service { name = "x" }', 'b.json': '{}' })
   const codes = (...options: Parameters<typeof validatePaths>): string[] =>
     validatePaths(...options).diagnostics.map(({ code }) => code)
   t.strictSame(codes([path.join(folder, 'a.conf')]), ['unknown-format'])

@@ -4,6 +4,7 @@ import type { Test } from 'tap'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { agentFlags, ConfigSource, configPaths } from '../../src/config/index.js'
 import type { ConfigLoad, LastGoodStore, SourceInput } from '../../src/config/index.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** A folder of configuration files that a test changes, and a source that reads it. */
 export interface Conf {
@@ -36,7 +37,7 @@ export function openConf(
   flags: readonly string[] = [],
   input: Partial<SourceInput> = {},
 ): Conf {
-  const folder = t.testdir()
+  const folder = temporaryDirectory(t)
   const remembered = new Map<string, string>()
   const parsed = parseFlags(agentFlags, [`-config-dir=${folder}`, ...flags])
   const open = (more: Partial<SourceInput> = {}): ConfigSource =>

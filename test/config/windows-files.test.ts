@@ -7,6 +7,7 @@ import { readReferenced } from '../../src/config/read/expand.js'
 import { listTemplateConfig } from '../../src/config/template-listing.js'
 import { readSecretFile } from '../../src/declared/kinds/secret-file.js'
 import { makePrivateSync } from '../../src/lib/fs/private-files.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le')
@@ -14,7 +15,7 @@ const web = { service: { name: 'web' } }
 
 t.test('the secrets of a UTF-16 config file are masked', async t => {
   const text = '{"service": {"token": "topsecret"}}'
-  const folder = t.testdir({ le: utf16(text), be: utf16(text).swap16() })
+  const folder = temporaryDirectory(t, { le: utf16(text), be: utf16(text).swap16() })
   for (const name of ['le', 'be'])
     t.equal(
       (await readRedactedFile({ path: path.join(folder, name), format: 'json' }))?.text,
@@ -24,7 +25,7 @@ t.test('the secrets of a UTF-16 config file are masked', async t => {
 
 t.test('referenced files and secret files may be UTF-16 with CRLF', async t => {
   const secret = '0f8fad5b-d9cb-469f-a165-70867728950e'
-  const file = path.join(t.testdir({ secret: utf16(`${secret}\r\n`) }), 'secret')
+  const file = path.join(temporaryDirectory(t, { secret: utf16(`${secret}\r\n`) }), 'secret')
   fs.chmodSync(file, 0o600)
   makePrivateSync(file)
   t.strictSame([readReferenced(file), readSecretFile(file)], [secret, secret])

@@ -2,6 +2,7 @@ import path from 'node:path'
 import t from 'tap'
 import { startAgent, writeConf } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 const root = 'c0ffee00-0000-4000-8000-000000000001'
@@ -32,7 +33,7 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   for (const target of ['/metrics', '/v1/agent/metrics', '/v1/agent/sync'])
     t.notMatch(await api(target, monitor), '"web"', `${target} hides a service that the token cannot read`)
 
-  const snapshot = path.join(t.testdir(), 'before.snap')
+  const snapshot = path.join(temporaryDirectory(t), 'before.snap')
   t.match(await run('snapshot', 'save', snapshot), { code: 0 })
   t.match(await run('acl', 'agent-tokens'), { code: 0 })
   writeConf(path.join(agent.conf, 'later.json'), { service: { name: 'Added-Later' } })

@@ -6,6 +6,7 @@ import path from 'node:path'
 import t from 'tap'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 /** Undefined removes a file. */
@@ -32,7 +33,7 @@ async function untilFailing(agent: AgentProcess, revision: string, reason: RegEx
 }
 
 t.test('when the wait ends, the keys, templates and removals of the revision are applied', async t => {
-  const directory = t.testdir({ source: 'one', value: 'one' })
+  const directory = temporaryDirectory(t, { source: 'one', value: 'one' })
   const at = (name: string): string => path.join(directory, name)
   const conf = {
     'main.json': {

@@ -4,11 +4,12 @@ import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { assertPrivateMode } from '../support/file-mode.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
 void t.test('snapshot uploads run one at a time, through a temporary file that is removed afterward', async t => {
-  const dataDir = t.testdir()
+  const dataDir = temporaryDirectory(t)
   const served = await serve(t, { dataDir })
   await served.put('/v1/kv/a', 'one')
   const saved = (await served.get('/v1/snapshot')).bytes
@@ -83,7 +84,7 @@ void t.test('snapshot saves run one at a time, and a queued save is skipped if i
 })
 
 void t.test('a cluster without ACLs restores a Consul snapshot with ACLs only with allow-unprotected', async t => {
-  const { put, catalog } = await serve(t, { dataDir: t.testdir() })
+  const { put, catalog } = await serve(t, { dataDir: temporaryDirectory(t) })
   const archive = fs.readFileSync('test/fixtures/snapshots/consul-1.10-acl.snap')
   await put('/v1/kv/before', 'one')
   t.match(await put('/v1/snapshot', archive), { status: 409, body: /without a token; nothing was restored/ })

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
+import { removeDirectory } from './temporary-directory.js'
 
 /** The built program, so that system tests run what users run. MUSTER_PROGRAM selects another build. */
 export const program = path.resolve(process.env.MUSTER_PROGRAM ?? 'dist/muster.js')
@@ -50,7 +51,7 @@ export async function startAgent(t: Test, options: AgentOptions = {}): Promise<A
   const running = new Set<ChildProcess>()
   t.teardown(async () => {
     await Promise.all([...running].map(child => stopProcess(child, 'SIGKILL')))
-    fs.rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
+    removeDirectory(directory)
   })
   return launch({ directory, conf, options, running, http: 0, dns: 0 })
 }

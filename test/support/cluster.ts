@@ -7,6 +7,7 @@ import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
 import { ClusterAgent, type ClusterAgentOptions } from './cluster-agent.js'
 import { loopbackHost, type AgentHost } from './agent-host.js'
 import { isRunning, killAll, processesOf } from './processes.js'
+import { removeDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
 /** An entry of `/v1/agent/members`. */
@@ -120,7 +121,7 @@ export class Cluster {
     await Promise.all(this.agents.map(agent => agent.stop('SIGKILL')))
     killAll(processesOf([this.#directory, ...this.agents.map(agent => agent.dataDir)]))
     unmountBelow(this.#directory)
-    fs.rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 })
+    removeDirectory(this.#directory)
   }
 }
 

@@ -51,7 +51,7 @@ function taskOf(names) {
   const downloads = names.some(name => isLong(name) || requirementsOf(name).requires.includes('npm'))
   return {
     names,
-    // tap derives the path of `t.testdir()` from the arguments, so they must differ between processes.
+    // The last argument identifies the task in a process list.
     args: ['--enable-source-maps', 'tools/test/run-files.mjs', names[0]],
     env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
     timeout:

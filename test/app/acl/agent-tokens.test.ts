@@ -6,6 +6,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import type { Settings } from '../../../src/config/index.js'
 import { AgentTokens } from '../../../src/app/acl/agent-tokens.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 type Acl = Settings['acl']
 
@@ -66,7 +67,7 @@ void t.test("an agent's unset ACL tokens fall back to its default token, and cha
 })
 
 void t.test('agent ACL tokens set at runtime survive a restart and override the configured tokens', async t => {
-  const dataDir = t.testdir()
+  const dataDir = temporaryDirectory(t)
   const first = start(dataDir, 'all').tokens
   for (const kind of ['default', 'agent', 'agentRecovery', 'replication', 'dns'] as const)
     t.ok(await first.set(kind, `${kind}-secret`, false))
@@ -97,7 +98,7 @@ void t.test('agent ACL tokens set at runtime survive a restart and override the 
 
 void t.test("the token persistence setting decides which of an agent's ACL tokens are written to disk", async t => {
   const setTokens = async (t: Test, persistence: Acl['tokenPersistence']) => {
-    const dataDir = t.testdir()
+    const dataDir = temporaryDirectory(t)
     const { tokens } = start(dataDir, persistence)
     const persisted = [
       await tokens.set('default', 'd1', false),
@@ -120,7 +121,9 @@ void t.test("the token persistence setting decides which of an agent's ACL token
 void t.test(
   "a newer Consul's acl-tokens.json is read; an invalid file fails startup without leaking its content",
   async t => {
-    const later = t.testdir({ 'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}' })
+    const later = temporaryDirectory(t, {
+      'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}',
+    })
     const { tokens } = start(later, 'all')
     t.strictSame([tokens.agentRecovery, tokens.configFileServiceRegistration], ['r', 'c'])
     for (const content of ['{"agent": "opensesame"', '["opensesame"]', '{"agent": {"id": "opensesame"}}', ''])
@@ -137,7 +140,7 @@ void t.test(
 )
 
 void t.test('an agent token that cannot be persisted is still set, and the caller gets an error', async t => {
-  const dataDir = path.join(t.testdir(), 'gone')
+  const dataDir = path.join(temporaryDirectory(t), 'gone')
   const { tokens } = start(dataDir, 'all')
   await t.rejects(tokens.set('agent', 'a', false), { code: 'AGENT_NOT_SAVED' })
   t.equal(tokens.agent, 'a')

@@ -58,7 +58,7 @@ void t.test('the probe key survives a restart, and a damaged one is replaced', a
 })
 
 void t.test("a clone discards its original's identity once, and never a configured node ID", async t => {
-  const dataDir = t.testdir({ 'node-id': 'original', 'probe-key': 'original' })
+  const dataDir = temporaryDirectory(t, { 'node-id': 'original', 'probe-key': 'original' })
   const steps: string[] = []
   const nodeId = () => fs.readFileSync(path.join(dataDir, 'node-id'), 'utf8')
   const cloneWith = (configured: string) =>

@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 const { one, other } = testKeys
 
 t.test('the "encrypt" setting initializes the keyring file, which takes precedence afterwards', async t => {
-  const dataDir = t.testdir()
+  const dataDir = temporaryDirectory(t)
   const file = path.join(dataDir, 'serf', 'local.keyring')
   const log = new RecordingLog()
   const open = (encrypt: string, disableKeyringFile = false) =>
@@ -53,7 +53,9 @@ t.test('the "encrypt" setting initializes the keyring file, which takes preceden
 })
 
 t.test('an enrollment removes the keyring file only if that lacks its key', async t => {
-  const settings = settingsWith({ dataDir: t.testdir({ serf: { 'local.keyring': JSON.stringify([other, one]) } }) })
+  const settings = settingsWith({
+    dataDir: temporaryDirectory(t, { serf: { 'local.keyring': JSON.stringify([other, one]) } }),
+  })
   const file = path.join(settings.dataDir, 'serf', 'local.keyring')
   removeForeignKeyring(settings, one)
   t.ok(fs.existsSync(file))
@@ -63,7 +65,7 @@ t.test('an enrollment removes the keyring file only if that lacks its key', asyn
 
 t.test('only the agent can enter the directory of the keyring file', needs('file modes'), async t => {
   const encryption = { ...settingsWith().encryption, encrypt: one }
-  const settings = settingsWith({ dataDir: t.testdir(), encryption })
+  const settings = settingsWith({ dataDir: temporaryDirectory(t), encryption })
   openKeyring(settings, new RecordingLog())
   t.equal(fs.statSync(path.join(settings.dataDir, 'serf')).mode & 0o777, 0o700)
 })

@@ -4,11 +4,12 @@ import { DeploymentTracker } from '../../../src/app/deployment/deployment-tracke
 import { unprovenChecks } from '../../../src/app/deployment/unproven-checks.js'
 import { readRevisionFiles } from '../../../src/config/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const ignore = () => undefined
 
 t.test('a revision runs only when nothing holds it back, and the polling then ends', async t => {
-  const configPaths = [t.testdir({ REVISION: 'aaa' })]
+  const configPaths = [temporaryDirectory(t, { REVISION: 'aaa' })]
   for (const obstacle of ['first sync', 'sync', 'removal', 'declared', 'template', 'problem', 'unknown problems']) {
     const clock = new FakeClock()
     const started: unknown[] = []

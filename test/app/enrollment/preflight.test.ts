@@ -9,6 +9,7 @@ import type { Files } from '../../declared/datacenter.js'
 import { testKeys } from '../../support/identity.js'
 import { needs } from '../../support/needs.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { etcdData, startConfig } from '../start-config.js'
 
 interface Machine {
@@ -46,7 +47,7 @@ void t.test(
   'a new server enrolls with the keys that its files declare, unless they were changed',
   needs('Linux'),
   async t => {
-    const directory = t.testdir({ b: 'default' })
+    const directory = temporaryDirectory(t, { b: 'default' })
     const kv = [
       { key: 'a', value: 'default', initial: true },
       { prefix: 'app/', directory, initial: true },

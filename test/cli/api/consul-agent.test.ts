@@ -3,6 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { startApiStub, type StubResponse } from '../../support/api-stub.js'
 import { musterProcess as muster } from '../../support/muster.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 /** The responses of a Consul 1.10 agent. Any other request gets 404 with an empty body. */
 const consul: Readonly<Record<string, StubResponse>> = {
@@ -52,7 +53,7 @@ t.test('against a Consul agent, muster ready, services, checks and debug succeed
   t.matchStrict(await muster(['ready'], { env }), { code: 0, out: 'The agent is ready.\n', err: '' })
   t.match(await muster(['services', 'list'], { env }), { code: 0, out: /^web +web +:80 +passing +- +-$/m })
   t.match(await muster(['checks'], { env }), { code: 0, out: /Serf Health Status +passing +- +alive/ })
-  const output = path.join(t.testdir(), 'bundle')
+  const output = path.join(temporaryDirectory(t), 'bundle')
   t.match(await muster(['debug', '-archive=false', '-capture=agent', `-output=${output}`], { env }), {
     code: 0,
     out: /Agent Version: '1\.10\.0'/,

@@ -11,6 +11,7 @@ import { revision } from '../../../src/store/index.js'
 import fc from '../../support/fast-check.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { isRunning } from '../../support/processes.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
 const session = '01234567-89ab-cdef-0123-456789abcdef'
@@ -110,7 +111,7 @@ t.test('a silent remote exec job sends heartbeats, and its processes are killed 
 })
 
 t.test('a remote exec job survives a short outage, ignores duplicate events and is killed at shutdown', async t => {
-  const file = path.join(t.testdir(), 'runs')
+  const file = path.join(temporaryDirectory(t), 'runs')
   const kv = new Kv({ Command: `echo >> ${file}; echo $$; sleep 1000`, Wait: 2e9 })
   kv.away = 2
   const { exec } = start(t, kv)

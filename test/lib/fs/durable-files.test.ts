@@ -166,7 +166,7 @@ t.test('appending to an open file fails once the file was moved away or replaced
 })
 
 t.test('removeTemporaries deletes only files whose names end in "tmp" and pass the given filter', async t => {
-  const folder = t.testdir({ 'a.12abtmp': '', 'b.tmp': '', 'kept': '', 'tmp.json': '', 'folder.tmp': {} })
+  const folder = temporaryDirectory(t, { 'a.12abtmp': '', 'b.tmp': '', 'kept': '', 'tmp.json': '', 'folder.tmp': {} })
   t.strictSame(
     removeTemporaries(folder, name => name.startsWith('a')),
     [path.join(folder, 'a.12abtmp')],
@@ -197,7 +197,7 @@ t.test('creating, moving and removing a file each flush its directory', needs('L
 })
 
 t.test('moveAsideSync never overwrites what was moved aside before', async t => {
-  const folder = t.testdir({ 'file': 'third', 'old': 'first', 'old-2': 'second' })
+  const folder = temporaryDirectory(t, { 'file': 'third', 'old': 'first', 'old-2': 'second' })
   t.equal(moveAsideSync(path.join(folder, 'file'), path.join(folder, 'old')), path.join(folder, 'old-3'))
   t.strictSame(
     ['old', 'old-2', 'old-3'].map(name => fs.readFileSync(path.join(folder, name), 'utf8')),

@@ -5,6 +5,7 @@ import t from 'tap'
 import { LogFile, type LogFileOptions } from '../../../src/lib/telemetry/log-file.js'
 import { createLogHub } from '../../../src/lib/telemetry/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 function setup(folder: string, options: Partial<LogFileOptions> = {}) {
   const clock = new FakeClock()
@@ -27,7 +28,7 @@ void t.test('a log file is named after the configured path, with a timestamp', a
     ['deep/er/', 'consul-1000000000000000.log'],
     ['app.x.json', 'app.x-1000000000000000.json'],
   ] as const) {
-    const folder = t.testdir({})
+    const folder = temporaryDirectory(t)
     new LogFile(
       { path: `${folder}/${path}`, rotateBytes: 0, rotateDuration: 0, rotateMaxFiles: 0 },
       new FakeClock(),
@@ -39,19 +40,20 @@ void t.test('a log file is named after the configured path, with a timestamp', a
 })
 
 void t.test('the log file rotates once it reaches the size limit', t => {
-  const { make, files } = setup(t.testdir({}), { rotateBytes: 10 })
+  const folder = temporaryDirectory(t)
+  const { make, files } = setup(folder, { rotateBytes: 10 })
   const file = make()
   for (const line of ['12345\n', '67890\n', 'abc\n']) file.write(line)
   file.close()
   const [first, second] = files()
   t.equal(files().length, 2)
-  t.equal(readFileSync(join(t.testdirName, first ?? ''), 'utf8'), '12345\n67890\n')
-  t.equal(readFileSync(join(t.testdirName, second ?? ''), 'utf8'), 'abc\n')
+  t.equal(readFileSync(join(folder, first ?? ''), 'utf8'), '12345\n67890\n')
+  t.equal(readFileSync(join(folder, second ?? ''), 'utf8'), 'abc\n')
   t.end()
 })
 
 void t.test('the log file rotates once it reaches the age limit', async t => {
-  const { clock, make, files } = setup(t.testdir({}), { rotateDuration: 60_000 })
+  const { clock, make, files } = setup(temporaryDirectory(t), { rotateDuration: 60_000 })
   const file = make()
   file.write('a\n')
   clock.jump(3_600_000)
@@ -70,7 +72,8 @@ void t.test('rotation retains the configured number of old log files and deletes
     [2, 3],
     [-1, 1],
   ] as const) {
-    const { make, files } = setup(t.testdir({ 'app-notes.log': 'mine', 'other-1.log': 'not ours' }), {
+    const folder = temporaryDirectory(t, { 'app-notes.log': 'mine', 'other-1.log': 'not ours' })
+    const { make, files } = setup(folder, {
       rotateBytes: 1,
       rotateMaxFiles: maxFiles,
     })
@@ -79,7 +82,7 @@ void t.test('rotation retains the configured number of old log files and deletes
     file.close()
     const ours = files().filter(name => /^app-\d+\.log$/.test(name))
     t.equal(ours.length, expected)
-    t.equal(readFileSync(join(t.testdirName, ours.at(-1) ?? ''), 'utf8'), '9\n', 'the newest file remains')
+    t.equal(readFileSync(join(folder, ours.at(-1) ?? ''), 'utf8'), '9\n', 'the newest file remains')
     t.equal(files().length, expected + 2, 'unrelated files remain')
   }
   t.end()
@@ -88,7 +91,7 @@ void t.test('rotation retains the configured number of old log files and deletes
 void t.test(
   'an unwritable log path fails at startup, and a later failure is reported once until writing resumes',
   t => {
-    const folder = t.testdir({ file: '' })
+    const folder = temporaryDirectory(t, { file: '' })
     t.throws(() => setup(join(folder, 'file')).make(), {
       code: 'LOG_FILE',
       message: /cannot write the log file .*file.app.log/,
@@ -123,7 +126,7 @@ void t.test(
 )
 
 void t.test('the log file gets the same lines as the console stream, without colors', async t => {
-  const folder = t.testdir({})
+  const folder = temporaryDirectory(t)
   const written: string[] = []
   const stream = new Writable({
     decodeStrings: false,

@@ -10,6 +10,7 @@ import { createCertificate } from '../../../../src/lib/tls/index.js'
 import { startAgent } from '../../../support/agent-process.js'
 import { testCertificate, type TestCertificate } from '../../../support/certificate.js'
 import { listening } from '../../../support/listening.js'
+import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
 import { context } from '../../definition.js'
 
@@ -125,7 +126,7 @@ t.test('the options of a TLS check are parsed from config files and API requests
 t.test('a certificate health check (tls) declared in a config file runs, and trusts NODE_EXTRA_CA_CERTS', async t => {
   const certificate = await testCertificate('check.test')
   const port = await listening(t, createTlsServer(certificate))
-  const trusted = join(t.testdir({}), 'trusted.pem')
+  const trusted = join(temporaryDirectory(t), 'trusted.pem')
   await writeFile(trusted, certificate.cert)
   const shared = { tls: `127.0.0.1:${port}`, tls_critical_days: 0, interval: '1s' }
   const agent = await startAgent(t, {

@@ -6,6 +6,7 @@ import {
   withPreviousUrls,
   writeMembers,
 } from '../../../../../src/store/etcd/supervisor/data/member-file.js'
+import { temporaryDirectory } from '../../../../support/temporary-directory.js'
 
 const url = (last: number): string => `http://10.0.0.${last}:8300`
 const own = { name: 'a', peerUrl: url(1) }
@@ -55,7 +56,7 @@ void t.test('the last four previous peer URLs of each etcd member are retained',
 })
 
 void t.test('the persisted etcd member list round-trips, and an invalid file reads as an empty list', t => {
-  const directory = t.testdir()
+  const directory = temporaryDirectory(t)
   const members = [
     { name: 'a', peerUrls: [url(1)] },
     { name: 'b', peerUrls: [url(2)], previousUrls: [url(3)] },
