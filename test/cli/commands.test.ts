@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
-import os from 'node:os'
 import path from 'node:path'
 import t from 'tap'
 import { withoutNodeOptions, program, startAgent, writeConf } from '../support/agent-process.js'
@@ -46,10 +45,7 @@ t.test('the CLI reads the agent address from -http-addr, then MUSTER_*, then CON
   const agent = await startAgent(t, { dev: true })
   const here = `127.0.0.1:${agent.http}`
   const nowhere = '127.0.0.1:1'
-  const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-cli-'))
-  t.teardown(() => {
-    fs.rmSync(cwd, { recursive: true })
-  })
+  const cwd = temporaryDirectory(t)
   const code = async (env: Record<string, string>, ...flags: string[]): Promise<number | null> =>
     (await commandLine(['members', ...flags], { env, cwd })).code
   t.equal(await code({ MUSTER_HTTP_ADDR: nowhere }, `-http-addr=${here}`), 0)

@@ -1,14 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import t from 'tap'
 import { openLmdbStore } from '../../src/store/index.js'
 import { builtProgram } from '../support/built-program.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { newRandom } from '../support/seeded.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { always, put } from './suite.js'
 
 const writer = builtProgram('test/store/crash-writer')
@@ -29,10 +27,7 @@ async function runAndKill(directory: string, round: number, enough: number): Pro
 }
 
 void t.test('LMDB writes that were acknowledged before a SIGKILL survive it', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'muster-crash-'))
-  t.teardown(() => {
-    rmSync(directory, { recursive: true, force: true })
-  })
+  const directory = temporaryDirectory(t)
   const all = new Map<string, number>()
   const random = newRandom()
   for (let round = 0; round < propertyRuns(6); round++) {

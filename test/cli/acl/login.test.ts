@@ -1,16 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import os from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { startApiStub } from '../../support/api-stub.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { runCommand } from './command-line.js'
 
 t.test('muster login names the first missing flag, and writes the token to a file with mode 0600', async t => {
-  const dir = mkdtempSync(path.join(os.tmpdir(), 'login-'))
-  t.teardown(() => {
-    rmSync(dir, { recursive: true })
-  })
+  const dir = temporaryDirectory(t)
   const [jwt, blank, sink] = ['jwt', 'blank', 'sink'].map(name => path.join(dir, name)) as [string, string, string]
   writeFileSync(jwt, ' a.b.c\n')
   writeFileSync(blank, '\n')

@@ -1,29 +1,20 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, readdirSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { open } from 'lmdb'
 import t from 'tap'
-import type { Test } from 'tap'
 import { MusterError } from '../../../src/lib/errors.js'
 import { openLmdbStore } from '../../../src/store/index.js'
 import { putOwner, type Database } from '../../../src/store/lmdb/format.js'
 import { builtProgram } from '../../support/built-program.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { always, put } from '../suite.js'
 
 const opening = builtProgram('test/store/opening-program')
 
-const temporary = (t: Test): string => {
-  const directory = mkdtempSync(join(tmpdir(), 'muster-store-'))
-  t.teardown(() => {
-    rmSync(directory, { recursive: true, force: true })
-  })
-  return directory
-}
-
 void t.test("opening an LMDB store that is in use fails with its owner's PID, until that process dies", async t => {
-  const directory = temporary(t)
+  const directory = temporaryDirectory(t)
   const store = await openLmdbStore({ directory })
   await t.rejects(openLmdbStore({ directory }), {
     code: 'STORE_LOCKED',
@@ -53,7 +44,7 @@ void t.test("opening an LMDB store that is in use fails with its owner's PID, un
 })
 
 void t.test('an LMDB store rejects writes after another process has taken over its directory', async t => {
-  const directory = temporary(t)
+  const directory = temporaryDirectory(t)
   const store = await openLmdbStore({ directory })
   const intruder: Database = open({
     path: directory,
@@ -82,7 +73,7 @@ void t.test('an LMDB store with an unknown format is rejected', async t => {
     ['mformat', 'muster-store-99', 'muster-store-99'],
     ['other', 'x', 'of another program'],
   ] as const) {
-    const directory = temporary(t)
+    const directory = temporaryDirectory(t)
     const foreign = open({ path: directory, noSubdir: false, encoding: 'binary', keyEncoding: 'binary' })
     await foreign.put(Buffer.from(key), Buffer.from(value))
     await foreign.close()
@@ -111,7 +102,7 @@ void t.test('opening a damaged LMDB file reports an error instead of crashing th
     },
   }
   for (const [name, damage] of Object.entries(damages)) {
-    const directory = temporary(t)
+    const directory = temporaryDirectory(t)
     await fill(directory)
     damage(join(directory, 'data.mdb'))
     // Use a child process, so that a crash does not end the test run.
@@ -125,7 +116,7 @@ void t.test('opening a damaged LMDB file reports an error instead of crashing th
 })
 
 void t.test('opening an LMDB store at a path that is not a directory fails with a hint', async t => {
-  const directory = temporary(t)
+  const directory = temporaryDirectory(t)
   writeFileSync(join(directory, 'file'), '')
   await t.rejects(openLmdbStore({ directory: join(directory, 'file') }), {
     code: 'STORE_FAILED',
@@ -135,7 +126,7 @@ void t.test('opening an LMDB store at a path that is not a directory fails with 
 })
 
 void t.test('creating an LMDB store on a full disk fails with STORE_FULL instead of crashing the process', t => {
-  const directory = join(temporary(t), 'new')
+  const directory = join(temporaryDirectory(t), 'new')
   const { stdout, status, signal } = spawnSync(
     'bash',
     ['-c', 'trap "" XFSZ; ulimit -f 16; unset NODE_OPTIONS; exec "$@"', 'bash', process.execPath, opening, directory],
@@ -147,7 +138,7 @@ void t.test('creating an LMDB store on a full disk fails with STORE_FULL instead
 })
 
 void t.test('on a full disk, LMDB commits fail atomically, nothing is lost, and writes resume after deletes', t => {
-  const directory = temporary(t)
+  const directory = temporaryDirectory(t)
   // The file size limit, in KiB, simulates a full disk: the same write call fails.
   // NODE_OPTIONS is unset because the test runner's preloaded code would exit on SIGXFSZ.
   const { stdout, status } = spawnSync(
