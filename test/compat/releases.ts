@@ -8,6 +8,7 @@ export const releases = [
   { version: '0.3.0', format: 2, commit: '1f02a4f7', hasAcls: true },
   { version: '0.4.0', format: 2, commit: 'c6a2e0ca', hasAcls: true },
   { version: '0.5.0', format: 2, commit: '3ee2da40', hasAcls: true },
+  { version: '0.6.0', format: 2, commit: 'f2291616', hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]
