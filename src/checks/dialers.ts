@@ -1,4 +1,5 @@
 import { Socket, type TcpNetConnectOpts } from 'node:net'
+import { rejectSelfConnection } from '../lib/net/self-connection.js'
 
 /** Maximum idle sockets: about as many checks as a large agent runs at a time. */
 const maxIdle = 64
@@ -26,12 +27,13 @@ export class DialerPool {
 
 class Dialer {
   readonly #socket = new Socket()
+  #port = 0
   #done: ((error?: unknown) => void) | undefined
 
   /** `free` is called whenever the socket can be reused. */
   constructor(free: (dialer: Dialer) => void) {
     this.#socket.on('connect', () => {
-      this.#finish()
+      this.#finish(rejectSelfConnection(this.#socket, this.#port))
     })
     this.#socket.on('error', error => {
       this.#finish(error)
@@ -44,6 +46,7 @@ class Dialer {
 
   dial(target: TcpNetConnectOpts, done: (error?: unknown) => void): () => void {
     this.#done = done
+    this.#port = target.port
     this.#socket.connect(target)
     return () => {
       this.#done = undefined

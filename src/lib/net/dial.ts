@@ -6,6 +6,7 @@ import { LightSignal } from '../async/light-signal.js'
 import type { HostPort } from './host-port.js'
 import { resolveHost, type ResolveHost } from './host-resolver.js'
 import { isIpv6Wildcard } from './listen.js'
+import { rejectSelfConnection } from './self-connection.js'
 
 /** How long an address has a head start over the next one (RFC 8305, section 5). */
 const attemptDelayMs = 250
@@ -116,16 +117,22 @@ class Dialing {
       const socket = connect({ ...address, noDelay: true })
       this.#retain([...this.#sockets, socket].slice(-maxAttempts))
       socket.once('connect', () => {
-        this.#connected(socket)
+        const error = 'port' in address ? rejectSelfConnection(socket, address.port) : undefined
+        if (error === undefined) this.#connected(socket)
+        else this.#failed(socket, error)
       })
       socket.on('error', error => {
-        if (this.#done === undefined || !this.#sockets.includes(socket)) return
-        this.#firstError ??= error
-        this.#retain(this.#sockets.filter(other => other !== socket))
-        this.#tryNext()
+        this.#failed(socket, error)
       })
       if (this.#untried.length > 0) this.#timer = setTimeout(this.#tryNext, attemptDelayMs)
     })
+  }
+
+  #failed(socket: Socket, error: Error): void {
+    if (this.#done === undefined || !this.#sockets.includes(socket)) return
+    this.#firstError ??= error
+    this.#retain(this.#sockets.filter(other => other !== socket))
+    this.#tryNext()
   }
 
   #connected(socket: Socket): void {

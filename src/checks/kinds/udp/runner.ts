@@ -5,6 +5,7 @@ import { wildcardAddresses } from '../../../lib/net/dial.js'
 import { isIpv6Wildcard } from '../../../lib/net/listen.js'
 import type { HostPort } from '../../../lib/net/host-port.js'
 import { resolveHost } from '../../../lib/net/host-resolver.js'
+import { udpSelfConnectionError } from '../../../lib/net/self-connection.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { dialError } from '../../../lib/net/dial-error.js'
 import type { PolledKind } from '../../types.js'
@@ -80,6 +81,12 @@ const probeAddress = ({ host, port }: HostPort, probe: Probe): Promise<Error | u
     // Only a connected socket receives the ICMP error of a closed port.
     socket.once('connect', () => {
       if (probe.closed.aborted) return
+      const closedPort = udpSelfConnectionError(socket)
+      if (closedPort !== undefined) {
+        probe.isSent = true
+        resolve(closedPort)
+        return
+      }
       socket.send('\n', error => {
         if (error === null) probe.isSent = true
         else resolve(error)
