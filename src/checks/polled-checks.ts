@@ -222,11 +222,7 @@ export class PolledChecks {
           output: firstBytes(secrets.mask(result.output), outputMaxSize + containerExtraOutputBytes),
         }
     } catch (error) {
-      result = {
-        status: 'critical',
-        output: `the check could not be run: ${errorMessage(error)}`,
-        bypassThresholds: true,
-      }
+      result = { status: 'critical', output: `the check could not be run: ${errorMessage(error)}` }
     }
     check.run = undefined
     this.#running--

@@ -33,12 +33,10 @@ export function applyThresholds(
     // Fast path: most runs are just another success and need no counting.
     const settled = before.failures === 0 && before.successes >= thresholds.successBeforePassing
     const counts = settled ? before : { successes: before.successes + 1, failures: 0 }
-    const enough = result.bypassThresholds === true || counts.successes >= thresholds.successBeforePassing
-    return { counts, report: enough ? result.status : undefined }
+    return { counts, report: counts.successes >= thresholds.successBeforePassing ? result.status : undefined }
   }
   const counts = { successes: 0, failures: before.failures + 1 }
-  if (result.bypassThresholds === true || counts.failures >= thresholds.failuresBeforeCritical)
-    return { counts, report: 'critical' }
+  if (counts.failures >= thresholds.failuresBeforeCritical) return { counts, report: 'critical' }
   const warns = thresholds.failuresBeforeWarning > 0 && counts.failures >= thresholds.failuresBeforeWarning
   return { counts, report: warns ? 'warning' : undefined }
 }

@@ -8,14 +8,10 @@ import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../model/catalog/health.js'
 import type { CheckDefinition } from './schema/index.js'
 
-/**
- * The result of one run. Set `bypassThresholds` for outcomes unrelated to the service's health, such as a script that
- * cannot start.
- */
+/** The result of one run. */
 export interface CheckResult {
   readonly status: CheckStatus
   readonly output: string
-  readonly bypassThresholds?: boolean
 }
 
 /** TLS settings for checks, read again for each connection. */

@@ -48,20 +48,18 @@ void t.test('the output of a script check is truncated to its last bytes', async
   t.strictSame(result, { status: 'passing', output: 'Captured 13 of 20003 bytes\n...\n123456789\nend' })
 })
 
-void t.test('a script check that cannot start turns critical at once, ignoring the failure thresholds', async t => {
+void t.test('a script check that cannot start is critical, and reports the cause', async t => {
   const dir = temporaryDirectory(t, { plain: 'no program' })
   t.strictSame(await script(['no-such-program-here']), {
     status: 'critical',
     output: 'cannot start "no-such-program-here": executable file not found in $PATH',
-    bypassThresholds: true,
   })
   t.match(await script([join(dir, 'absent')]), { status: 'critical', output: /no such file$/ })
   t.match(await script([join(dir, 'plain')]), {
     status: 'critical',
     output: /permission denied/,
-    bypassThresholds: true,
   })
-  t.match(await script([]), { status: 'critical', bypassThresholds: true })
+  t.match(await script([]), { status: 'critical' })
 })
 
 void t.test("the timeout of a script check kills the script's whole process group", async t => {
@@ -74,7 +72,6 @@ void t.test("the timeout of a script check kills the script's whole process grou
   t.strictSame(result, {
     status: 'critical',
     output: 'Timed out (700ms) running check\n\nbegun\n',
-    bypassThresholds: true,
   })
   const children = (await readFile(pids, 'utf8')).trim().split('\n').map(Number)
   t.equal(children.length, 2)
@@ -140,7 +137,6 @@ void t.test('an os_service check maps the state of the systemd unit to a status'
   t.strictSame(await check('ok'), {
     status: 'critical',
     output: 'cannot ask systemd about "ok": there is no systemctl in $PATH',
-    bypassThresholds: true,
   })
 })
 

@@ -72,3 +72,14 @@ void t.test('closing the check runner stops running checks without reporting the
   t.equal(reports(), before)
   t.strictSame(new Set(Object.values(runner.counts())), new Set([0]))
 })
+
+void t.test('a script that times out or cannot start counts towards failures_before_critical', async t => {
+  for (const args of [[process.execPath, '-e', 'setTimeout(() => {}, 600_000)'], ['no-such-program-here']]) {
+    const { runner, last } = live()
+    const check = definition({ type: 'script', args, interval: 40, timeout: 100 }, { failuresBeforeCritical: 1000 })
+    runner.start(check, { status: 'passing', isConfirmed: true })
+    await until('the check has failed', () => runner.unsuccessful().some(({ hasRun }) => hasRun))
+    t.equal(last.get('c'), undefined)
+    await runner.close()
+  }
+})

@@ -7,7 +7,6 @@ const results: Readonly<Record<string, CheckResult>> = {
   p: { status: 'passing', output: '' },
   w: { status: 'warning', output: '' },
   c: { status: 'critical', output: '' },
-  C: { status: 'critical', output: '', bypassThresholds: true },
 }
 
 /** Feeds results by letter; gives the reported status of each by letter, `-` for none. */
@@ -39,7 +38,6 @@ for (const [name, sequence, expected, success, critical, warning] of [
   ['a failure resets the count towards success_before_passing', 'cppcppp', 'c--c--p', 3, 0, 0],
   ['with failures_before_warning, a failing check warns before it turns critical', 'pccccc', 'p-wwcc', 0, 4, 2],
   ['failures_before_warning above failures_before_critical has no effect', 'pccc', 'p-cc', 0, 2, 5],
-  ['a check result marked to bypass failures_before_critical is reported immediately', 'pCpcC', 'pcp-c', 0, 3, 0],
 ] as const) {
   void t.test(name, t => {
     t.equal(reported(sequence, success, critical, warning), expected)

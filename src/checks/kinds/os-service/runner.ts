@@ -27,10 +27,7 @@ export const osService: PolledKind<'os_service'> = {
       case 'signal':
         return critical(`${program} was ended by signal ${outcome.signal}`)
       case 'no-start':
-        return {
-          ...critical(`cannot ask ${manager.name} about "${service}": ${reason(program, outcome.error)}`),
-          bypassThresholds: true,
-        }
+        return critical(`cannot ask ${manager.name} about "${service}": ${reason(program, outcome.error)}`)
       case 'timeout':
         return critical(`${program} did not answer within ${formatDuration(milliseconds(timeout))}`)
       case 'aborted':

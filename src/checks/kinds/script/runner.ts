@@ -22,14 +22,14 @@ export const script: PolledKind<'script'> = {
           output: output.total > 0 ? output.markedText() : `ended by signal ${outcome.signal}`,
         }
       case 'no-start':
-        return { status: 'critical', output: cannotStart(options.args[0] ?? '', outcome.error), bypassThresholds: true }
+        return { status: 'critical', output: cannotStart(options.args[0] ?? '', outcome.error) }
       case 'timeout': {
         const first = `Timed out (${formatDuration(milliseconds(options.timeout))}) running check`
         const text = output.markedText({ hasEnded: false })
-        return { status: 'critical', output: text === '' ? first : `${first}\n\n${text}`, bypassThresholds: true }
+        return { status: 'critical', output: text === '' ? first : `${first}\n\n${text}` }
       }
       case 'aborted':
-        return { status: 'critical', output: 'stopped', bypassThresholds: true }
+        return { status: 'critical', output: 'stopped' }
     }
   },
 }
