@@ -1,5 +1,6 @@
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { encodeHeader } from '../../lib/http/header-text.js'
 import { readHttpUrl } from '../../lib/http/http-url.js'
 import { jsonText } from '../../lib/json/write.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
@@ -133,8 +134,10 @@ function headersOf(
       'authorization',
       `Basic ${Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64')}`,
     )
-  for (const [name, [first = '', ...more]] of Object.entries(header))
+  for (const [name, values] of Object.entries(header)) {
+    const [first = '', ...more] = values.map(encodeHeader)
     headers.set(name.toLowerCase(), more.length === 0 ? first : [first, ...more])
+  }
   return Object.fromEntries(headers)
 }
 

@@ -1,6 +1,7 @@
 import { errorCode } from '../errors.js'
 import { isSecretName, lookupSecretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
+import { escapeHeaderUrl } from './header-text.js'
 import { isSameOrigin, readHttpUrl, type HttpUrl } from './http-url.js'
 
 /** One request in a redirect chain. Header names are lowercase. */
@@ -37,7 +38,7 @@ const describesBody = new Set([
  */
 export function afterRedirect(hop: Hop, status: number, location: string | undefined): Hop | undefined {
   if (location === undefined || ![301, 302, 303, 307, 308].includes(status)) return undefined
-  const url = target(location, hop.url)
+  const url = target(escapeHeaderUrl(location), hop.url)
   const repeat = status === 307 || status === 308
   const sameOrigin = isSameOrigin(url, hop.url)
   const isRead = hop.method === 'GET' || hop.method === 'HEAD'

@@ -69,7 +69,7 @@ void t.test(
       await call({
         path: `${url}/hook`,
         method: 'PUT',
-        header: { 'Content-Type': ['text/x'], 'Host': ['hooks.example'], 'X-Two': ['1', '2'] },
+        header: { 'Content-Type': ['text/x'], 'Host': ['hooks.example'], 'X-Two': ['1', 'Łódź'] },
       }),
       'thanks',
     )
@@ -82,7 +82,7 @@ void t.test(
     t.strictSame(values(known, 'authorization'), [`Basic ${Buffer.from('me:p@ss').toString('base64')}`])
     t.strictSame(
       [values(own, 'content-type'), values(own, 'host'), values(own, 'x-two'), values(own, 'x-consul-index')],
-      [['text/x'], ['hooks.example'], ['1', '2'], ['42']],
+      [['text/x'], ['hooks.example'], ['1', Buffer.from('Łódź').toString('latin1')], ['42']],
     )
   },
 )

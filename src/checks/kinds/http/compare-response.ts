@@ -1,4 +1,5 @@
 import { isObject, sameData, tryParseJson } from '../../../lib/data/plain-data.js'
+import { decodeHeader } from '../../../lib/http/header-text.js'
 import { compileRegex, type Regex } from '../../../lib/text/regex.js'
 import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
 import { isSecretName, secretWords } from '../../../lib/text/secret-words.js'
@@ -54,7 +55,8 @@ export function findMismatch(
 
 function headerMismatch(expect: Expectations, { headers }: ReceivedResponse, secrets: SecretMask): string | undefined {
   for (const [name, pattern] of Object.entries(expect.headers ?? {})) {
-    const values = Object.hasOwn(headers, name.toLowerCase()) ? (headers[name.toLowerCase()] ?? []) : []
+    const received = Object.hasOwn(headers, name.toLowerCase()) ? (headers[name.toLowerCase()] ?? []) : []
+    const values = received.map(decodeHeader)
     if (values.length === 0) return `expected header ${name}, found none`
     // Equality comes first, because values such as `application/health+json` do not match themselves.
     const regex = regexOf(expect, pattern)

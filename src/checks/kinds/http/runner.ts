@@ -3,6 +3,7 @@ import { urlToHttpOptions } from 'node:url'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { dialRequest } from '../../../lib/http/dial-request.js'
+import { decodeHeader, encodeHeader } from '../../../lib/http/header-text.js'
 import { portOf } from '../../../lib/http/http-url.js'
 import { proxyRequest } from '../../../lib/http/proxy-request.js'
 import {
@@ -139,7 +140,8 @@ class HttpProbe {
           else send(next, redirectsLeft - 1)
         })
       })
-      request.end(hop.body === '' ? undefined : hop.body)
+      // With a string, Node would encode the headers as UTF-8 a second time.
+      request.end(hop.body === '' ? undefined : Buffer.from(hop.body))
     }
     attempt(() => {
       send(firstHop(this.#options), maxRedirects)
@@ -155,7 +157,7 @@ class HttpProbe {
     this.#response = response
     this.responseStatus = {
       code: response.statusCode ?? 0,
-      phrase: response.statusMessage ?? '',
+      phrase: decodeHeader(response.statusMessage ?? ''),
       ...(expect.headers !== undefined && { headers: response.headersDistinct }),
     }
     this.body.read(response, () => {
@@ -226,10 +228,11 @@ function firstHop(options: Options): Hop {
     'accept': 'text/plain, text/*, */*',
     'connection': 'close',
   }
-  for (const [name, values] of Object.entries(options.header)) {
+  for (const [name, texts] of Object.entries(options.header)) {
     const key = name.toLowerCase()
+    const values = texts.map(encodeHeader)
     const first = values[0]
-    if (first !== undefined) headers[key] = values.length === 1 || key === 'host' ? first : [...values]
+    if (first !== undefined) headers[key] = values.length === 1 || key === 'host' ? first : values
   }
   // Node would omit it for a GET with a body.
   if (options.body !== '') headers['content-length'] = String(Buffer.byteLength(options.body))

@@ -340,3 +340,24 @@ void t.test('an HTTP check defined by container labels reads only a limited part
   t.equal((await check(`${url}/headers`)).status, 'passing')
   t.strictSame(await run('/endless'), { status: 'passing', output: `HTTP GET ${url}/endless: 200 OK Output: a` })
 })
+
+void t.test('an HTTP check sends and reads headers and redirects as UTF-8', async t => {
+  const port = await listening(
+    t,
+    createTcpServer(socket => {
+      socket.once('data', request => {
+        const [, path, site = ''] = /^\w+ (\S+)(?:.*x-site: (.*?)\r)?/s.exec(request.toString()) ?? []
+        if (path === '/utf-8') socket.end('HTTP/1.1 302 Found\r\nLocation: /état?é\r\n\r\n')
+        else if (path === '/latin-1') socket.end('HTTP/1.1 302 Found\r\nLocation: /état\r\n\r\n', 'latin1')
+        else socket.end(`HTTP/1.1 200 Prêt\r\nX-Site: Łódź\r\n\r\n${path} ${site}`)
+      })
+    }),
+  )
+  const output = async (path: string, more = {}) => (await check(`http://127.0.0.1:${port}${path}`, more)).output
+  for (const site of ['Zürich', 'Łódź'])
+    for (const body of ['', 'é'])
+      t.match(await output('/', { header: { 'X-Site': [site] }, body }), `200 Prêt Output: / ${site}`)
+  t.match(await output('/utf-8'), 'Output: /%C3%A9tat?%C3%A9 ')
+  t.match(await output('/latin-1'), 'Output: /%E9tat ')
+  t.match(await output('/', { expect: { headers: { 'X-Site': 'Łódź' } } }), 'as expected')
+})

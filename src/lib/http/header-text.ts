@@ -1,0 +1,14 @@
+// Node.js and undici represent each byte of a header as one character. Like Go, muster sends and expects UTF-8.
+
+/** Returns the header value that puts the UTF-8 form of a string on the wire. */
+export const encodeHeader = (text: string): string => Buffer.from(text).toString('latin1')
+
+/** Returns the string in a received header value. A value that is not UTF-8 counts as Latin-1. */
+export function decodeHeader(value: string): string {
+  const text = Buffer.from(value, 'latin1').toString()
+  return encodeHeader(text) === value ? text : value
+}
+
+/** Percent-encodes the bytes beyond ASCII in a received URL, so that the server gets the same bytes back. */
+export const escapeHeaderUrl = (value: string): string =>
+  value.replace(/[\x80-\xff]/g, byte => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`)
