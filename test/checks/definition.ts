@@ -1,6 +1,8 @@
 import { createSecureContext } from 'node:tls'
 import type { CheckTls, RunContext } from '../../src/checks/index.js'
-import type { CheckKindOptions } from '../../src/checks/schema/index.js'
+import { runPolledCheck } from '../../src/checks/runners.js'
+import type { CheckKindOptions, PolledOptions } from '../../src/checks/schema/index.js'
+import { completeCheck } from '../../src/config/complete/index.js'
 import type { CheckDefinition } from '../../src/config/index.js'
 
 /** A complete check definition of the given kind. It belongs to the service `web` unless overridden. */
@@ -42,3 +44,9 @@ export const context = (outputMaxSize = 4096, tls = plainTls): RunContext => ({
   outputMaxSize,
   tls,
 })
+
+/** Runs a check that is written as in a file. */
+export function runWritten(written: object, tls = plainTls) {
+  const { definition } = completeCheck({ name: 'c', interval: '1s', ...written }, { checkOutputMaxSize: 4096 })
+  return runPolledCheck(definition?.kind as PolledOptions, context(4096, tls))
+}

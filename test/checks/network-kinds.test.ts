@@ -1,5 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
 import { createServer as createHttp2Server, createSecureServer } from 'node:http2'
 import { createServer } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
@@ -11,7 +12,7 @@ import { supports } from '../../src/lib/platform/index.js'
 import { testCertificate } from '../support/certificate.js'
 import { listening } from '../support/listening.js'
 import { needs } from '../support/needs.js'
-import { context, plainTls } from './definition.js'
+import { context, plainTls, runWritten } from './definition.js'
 
 const timed = { interval: 10_000, timeout: 3000 }
 const tls = { tlsServerName: '', tlsSkipVerify: false }
@@ -193,4 +194,15 @@ void t.test('an h2ping check passes only if an HTTP/2 server acknowledges the pi
   )
   t.match(await check(`127.0.0.1:${closing}`), { status: 'critical', output: /^Failed to dial/ })
   t.match(await check('x'), { status: 'critical', output: /not an address/ })
+})
+
+void t.test('a check that uses TLS reports that the server does not', async t => {
+  const address = `127.0.0.1:${await listening(t, createHttpServer())}`
+  for (const written of [
+    { tcp: address, tcp_use_tls: true },
+    { grpc: address, grpc_use_tls: true },
+    { h2ping: address },
+  ])
+    t.match(await runWritten(written), { status: 'critical', output: /: the server does not use TLS on this port$/ })
+  t.match(await runWritten({ http: `https://${address}/` }), { output: /on this port; use http:\/\/ instead of https/ })
 })

@@ -62,6 +62,20 @@ void t.test('a script check that cannot start is critical, and reports the cause
   t.match(await script([]), { status: 'critical' })
 })
 
+void t.test('a script check names a missing interpreter, and a carriage return in the first line', async t => {
+  const file = join(temporaryDirectory(t), 'check')
+  for (const [text, output] of [
+    ['#!/no/python3 -u\n', /^cannot start ".*": its interpreter "\/no\/python3" does not exist$/],
+    ['#!/bin/sh\r\nexit 0\r\n', /^cannot start ".*": its first line ends in a carriage return; save /],
+    ['#!/usr/bin/env sh\r\nexit 0\r\n', /^".*" failed: its first line ends in a carriage return; save /],
+    ['#!/bin/sh -e\r\nexit 0\r\n', /^".*" failed: its first line ends in a carriage return; save /],
+    ['#! /bin/sh\necho down; exit 2', /^down\n$/],
+  ] as const) {
+    await writeFile(file, text, { mode: 0o755 })
+    t.match(await script([file]), { status: 'critical', output }, JSON.stringify(text))
+  }
+})
+
 void t.test("the timeout of a script check kills the script's whole process group", async t => {
   const dir = temporaryDirectory(t)
   const pids = join(dir, 'pids')

@@ -1,18 +1,10 @@
 // @requires root own-network
 import fs from 'node:fs'
 import t from 'tap'
-import { runPolledCheck } from '../../src/checks/runners.js'
-import type { PolledOptions } from '../../src/checks/schema/index.js'
-import { completeCheck } from '../../src/config/complete/index.js'
 import { until } from '../support/until.js'
-import { context } from './definition.js'
+import { runWritten } from './definition.js'
 
 const port = 50_052
-
-function run(written: object) {
-  const { definition } = completeCheck({ name: 'c', interval: '1s', ...written }, { checkOutputMaxSize: 4096 })
-  return runPolledCheck(definition?.kind as PolledOptions, context())
-}
 
 // The only source port of this network namespace is the port that the checks connect to.
 fs.writeFileSync('/proc/sys/net/ipv4/ip_local_port_range', `${port} ${port}`)
@@ -28,7 +20,7 @@ for (const host of ['127.0.0.1', '[::1]', '0.0.0.0'])
     { tls: `${host}:${port}` },
   ])
     void t.test(`${JSON.stringify(written)} fails if it connects to itself, and frees the port`, async t => {
-      t.match(await run(written), { status: 'critical', output: /connection refused|ECONNREFUSED/ })
+      t.match(await runWritten(written), { status: 'critical', output: /connection refused|ECONNREFUSED/ })
       const isListed = (table: string) => /:C384 /.test(fs.readFileSync(`/proc/net/${table}`, 'utf8'))
       await until('no socket has the port', () => !['tcp', 'tcp6', 'udp', 'udp6'].some(isListed), 30_000)
     })

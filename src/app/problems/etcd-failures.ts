@@ -52,7 +52,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/alert/, 'set store.etcd.cert_file and key_file to a client certificate that etcd trusts, and restart the agent'],
   [/certificate/, "set store.etcd.ca_file to the CA of etcd's certificate, check its expiry, and restart the agent"],
   [
-    /HTTP\/2|wrong version|before secure TLS|closed the connection/,
+    /HTTP\/2|does not use TLS|before secure TLS|closed the connection/,
     'check http:// or https:// and the port in store.etcd.endpoints',
   ],
   [/authentication|permission|user name/, 'check store.etcd.user and password, and the role of that user in etcd'],

@@ -2,6 +2,7 @@ import http2 from 'node:http2'
 import type { Socket } from 'node:net'
 import { errorMessage } from '../errors.js'
 import { dial, type DialTarget } from '../net/dial.js'
+import { plainServerReason } from '../net/dial-error.js'
 import { GrpcError, grpcCode } from './grpc-error.js'
 
 /** Flow-control windows in bytes. The default of 64 KiB would slow down large responses. */
@@ -58,7 +59,7 @@ export class GrpcConnection {
       this.#fail(`no response within ${options.timeoutMs} ms`)
     }, options.timeoutMs)
     this.#closeSocket = dial({ ...target, timeoutMs: options.timeoutMs }, outcome => {
-      if (outcome instanceof Error) this.#fail(errorMessage(outcome))
+      if (outcome instanceof Error) this.#fail(plainServerReason(outcome) ?? errorMessage(outcome))
       else this.#session = this.#openSession(outcome)
     })
   }

@@ -1,7 +1,9 @@
 import type { Readable } from 'node:stream'
 import type { AbortSignalLike } from '../async/light-signal.js'
+import { errorCode } from '../errors.js'
 import type { SecretMask } from '../text/secret-values.js'
 import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutput } from './pipes.js'
+import { scriptDefect } from './script-defect.js'
 import { killTree, spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
@@ -85,7 +87,10 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
     child.unref()
     for (const stream of streams) if (stream.readable) relay(stream.off('data', retain), leavesChildren)
   }
-  return { output, outcome }
+  // The system reports a missing interpreter as if the script itself were missing.
+  const isMissing = outcome.type === 'no-start' && errorCode(outcome.error) === 'ENOENT'
+  const defect = isMissing ? await scriptDefect(args[0] ?? '', env) : undefined
+  return { output, outcome: defect === undefined ? outcome : { type: 'no-start', error: new Error(defect) } }
 }
 
 function waitForOutcome(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {

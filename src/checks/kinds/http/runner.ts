@@ -15,7 +15,7 @@ import {
   type Hop,
 } from '../../../lib/http/redirect.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
-import { dialError, networkReason } from '../../../lib/net/dial-error.js'
+import { dialError, networkReason, plainServerReason } from '../../../lib/net/dial-error.js'
 import { containerHeaderBytes } from '../../container-limits.js'
 import { checkTls } from '../../check-tls.js'
 import type { CheckResult, PolledKind, RunContext } from '../../types.js'
@@ -217,6 +217,8 @@ function open(hop: Hop, options: Options, run: RunContext): ClientRequest {
 
 function requestError(hop: Hop, error: Error): string {
   const { syscall } = error as NodeJS.ErrnoException
+  const plainServer = plainServerReason(error)
+  if (plainServer !== undefined) return `${plainServer}; use http:// instead of https://`
   if (syscall !== 'connect' && syscall !== 'getaddrinfo') return networkReason(error)
   return dialError('tcp', `${hop.url.url.hostname}:${portOf(hop.url)}`, error)
 }

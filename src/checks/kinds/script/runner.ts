@@ -2,27 +2,32 @@ import { basename } from 'node:path'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode } from '../../../lib/errors.js'
 import { runProcess } from '../../../lib/process/process.js'
+import { scriptDefect } from '../../../lib/process/script-defect.js'
 import type { PolledKind } from '../../types.js'
 
 /** Runs a command: exit code 0 is passing, 1 warning, anything else critical. */
 export const script: PolledKind<'script'> = {
   type: 'script',
   async run(options, { signal, outputMaxSize, secrets }) {
+    const program = options.args[0] ?? ''
     const limits = { signal, outputMaxSize, secrets, timeout: options.timeout, usesPipes: true }
     const { outcome, output } = await runProcess(options.args, limits)
     switch (outcome.type) {
-      case 'exit':
-        return {
-          status: outcome.code === 0 ? 'passing' : outcome.code === 1 ? 'warning' : 'critical',
-          output: output.markedText(),
-        }
+      case 'exit': {
+        const text = output.markedText()
+        if (outcome.code === 0 || outcome.code === 1)
+          return { status: outcome.code === 0 ? 'passing' : 'warning', output: text }
+        // After `#!/usr/bin/env bash` and a carriage return, env starts, and fails to find "bash\r".
+        const defect = await scriptDefect(program)
+        return { status: 'critical', output: defect === undefined ? text : `"${program}" failed: ${defect}\n\n${text}` }
+      }
       case 'signal':
         return {
           status: 'critical',
           output: output.total > 0 ? output.markedText() : `ended by signal ${outcome.signal}`,
         }
       case 'no-start':
-        return { status: 'critical', output: cannotStart(options.args[0] ?? '', outcome.error) }
+        return { status: 'critical', output: cannotStart(program, outcome.error) }
       case 'timeout': {
         const first = `Timed out (${formatDuration(milliseconds(options.timeout))}) running check`
         const text = output.markedText({ hasEnded: false })

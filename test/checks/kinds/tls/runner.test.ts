@@ -91,7 +91,7 @@ t.test('a TLS check is critical if the connection or the handshake fails', async
     socket.on('error', () => undefined)
     socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')
   })
-  t.match(await check(await listening(t, plain)), { status: 'critical', output: /^dial tcp .*wrong version number/ })
+  t.match(await check(await listening(t, plain)), { status: 'critical', output: /^dial tcp .*does not use TLS/ })
   t.match(await check(0, { address: 'nowhere' }), { status: 'critical', output: /"nowhere" is not an address/ })
 })
 
