@@ -7,6 +7,7 @@ import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
+import { reloadSystemCas } from '../lib/tls/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
 import { retainName } from './acl/retain-name.js'
@@ -274,6 +275,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
   agent.onReload(({ cause, isDelayed, needsRestart }, scope) => {
+    if (cause !== 'file') reloadSystemCas()
     role.declarations?.update({
       declared: agent.declared,
       settings: agent.settings,

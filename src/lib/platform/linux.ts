@@ -63,6 +63,7 @@ export const linux: Platform = {
       '/etc/ssl/ca-bundle.pem', // openSUSE
       '/etc/ssl/cert.pem', // Alpine, BSDs
     ],
+    caDirectories: ['/etc/ssl/certs', '/etc/pki/tls/certs'],
   },
   serviceManager: {
     name: 'systemd',

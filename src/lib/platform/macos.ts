@@ -29,6 +29,7 @@ export const macos: Platform = {
     serviceUser: '_muster',
     userSettings: home => `${home}/Library/Preferences`,
     caBundles: [],
+    caDirectories: [],
   },
   serviceManager: {
     name: 'launchd',

@@ -93,6 +93,8 @@ export interface Locations {
   readonly nameServers?: string
   /** Candidates for the bundle of the system's CAs. Without one, they are in the system's certificate store. */
   readonly caBundles: readonly string[]
+  /** Directories with files of further CAs. */
+  readonly caDirectories: readonly string[]
   readonly dockerHost: string
 }
 

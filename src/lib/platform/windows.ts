@@ -28,6 +28,7 @@ export const windows: Platform = {
     hosts: system32('drivers\\etc\\hosts'),
     services: system32('drivers\\etc\\services'),
     caBundles: [],
+    caDirectories: [],
     dockerHost: 'npipe:////./pipe/docker_engine',
   },
   serviceManager: {

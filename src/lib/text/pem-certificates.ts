@@ -26,8 +26,16 @@ export const certificateChain = (text: string): string =>
  * as an anchor only if it carries trust settings; `allowPartialTrustChain` has no effect on a `tls.Server`.
  * @throws as {@link certificateChain}
  */
-export function trustAnchors(text: string): string {
-  const entries = parseBundle(text)
+export const trustAnchors = (text: string): string => anchorsOf(parseBundle(text))
+
+/** Like {@link trustAnchors}, for the system's files. As in Go, it skips repeated and damaged certificates. */
+export const systemAnchors = (text: string): string => anchorsOf(intactEntries(text))
+
+/** The intact certificates of a PEM bundle. */
+export const certificatesIn = (text: string): readonly X509Certificate[] =>
+  intactEntries(text).map(({ certificate }) => certificate)
+
+function anchorsOf(entries: readonly BundleEntry[]): string {
   // OpenSSL does not check the dates of such an anchor, so an expired one gets no trust settings.
   const current = entries.filter(({ certificate }) => Date.parse(certificate.validTo) > Date.now())
   const endsChain = ({ certificate, pem }: BundleEntry): boolean =>
@@ -43,9 +51,7 @@ export function trustAnchors(text: string): string {
 function parseBundle(text: string): readonly BundleEntry[] {
   const entries = [...text.matchAll(certificateBlock)].map(({ 0: block, index }, i) => {
     try {
-      const [, label = '', body = ''] = /^-----BEGIN ([^-]+)-----([^-]+)-----END \1-----$/.exec(block) ?? []
-      const pem = toPem(label, body.replace(/\s/g, ''))
-      return { certificate: new X509Certificate(pem), pem }
+      return parseBlock(block)
     } catch (cause) {
       const line = text.slice(0, index).split('\n').length
       throw new MusterError('BAD_PEM', `certificate ${i + 1}, at line ${line}, is incomplete or damaged`, { cause })
@@ -53,6 +59,21 @@ function parseBundle(text: string): readonly BundleEntry[] {
   })
   if (entries.length === 0) throw new MusterError('BAD_PEM', 'it must hold certificates in PEM')
   return entries
+}
+
+const intactEntries = (text: string): readonly BundleEntry[] =>
+  [...new Set(text.match(certificateBlock))].flatMap(block => {
+    try {
+      return parseBlock(block)
+    } catch {
+      return []
+    }
+  })
+
+function parseBlock(block: string): BundleEntry {
+  const [, label = '', body = ''] = /^-----BEGIN ([^-]+)-----([^-]+)-----END \1-----$/.exec(block) ?? []
+  const pem = toPem(label, body.replace(/\s/g, ''))
+  return { certificate: new X509Certificate(pem), pem }
 }
 
 const toPem = (label: string, base64: string): string =>

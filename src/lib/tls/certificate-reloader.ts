@@ -13,7 +13,7 @@ import { systemCas } from '../net/certificates/system-cas.js'
  * verified only against the CAs configured for that purpose.
  */
 export type HandshakeOptions = Readonly<
-  Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'minVersion' | 'ciphers' | 'honorCipherOrder'>
+  { ca?: string[] } & Pick<SecureContextOptions, 'cert' | 'key' | 'minVersion' | 'ciphers' | 'honorCipherOrder'>
     & Pick<TlsOptions, 'requestCert' | 'rejectUnauthorized' | 'SNICallback'>
 >
 
@@ -29,7 +29,7 @@ export class CertificateReloader {
   /** The files' fingerprint at the last read. */
   #fingerprint: string
   #options: HandshakeOptions
-  #context: SecureContext | undefined
+  #cached: { readonly context: SecureContext; readonly trustedCas: readonly string[] } | undefined
   #error: MusterError | undefined
 
   /** @throws MusterError with a code from {@link tlsFileErrorCodes} if the files are invalid initially */
@@ -53,18 +53,28 @@ export class CertificateReloader {
     return { from: Date.parse(validFrom), until: Date.parse(validTo) }
   }
 
+  /** The CAs that checks trust, in PEM: the system's if none are configured. The same array until they change. */
+  get trustedCas(): readonly string[] {
+    return this.#options.ca ?? systemCas()
+  }
+
   /**
-   * The context for checks. Trusts the system CAs if none are configured. As in Go, it never renegotiates, and so can
-   * accept a server without secure renegotiation (RFC 5746).
+   * The context for checks. As in Go, it never renegotiates, and so can accept a server without secure renegotiation
+   * (RFC 5746).
    */
   get context(): SecureContext {
     this.reloadIfChanged()
-    return (this.#context ??= createSecureContext({
-      ...this.#options,
-      ciphers: ciphersForChecks(this.#options.ciphers),
-      secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_LEGACY_SERVER_CONNECT,
-      ca: this.#options.ca ?? [...systemCas()],
-    }))
+    const { trustedCas } = this
+    if (this.#cached?.trustedCas !== trustedCas) {
+      const context = createSecureContext({
+        ...this.#options,
+        ciphers: ciphersForChecks(this.#options.ciphers),
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_LEGACY_SERVER_CONNECT,
+        ca: [...trustedCas],
+      })
+      this.#cached = { context, trustedCas }
+    }
+    return this.#cached.context
   }
 
   /** Rereads the files if they changed. Returns their current error, if any. */
@@ -82,7 +92,7 @@ export class CertificateReloader {
     const seen = filesFingerprint(settings)
     try {
       this.#options = optionsOf(settings)
-      this.#context = undefined
+      this.#cached = undefined
       this.#error = undefined
     } catch (error) {
       if (!(error instanceof MusterError)) throw error

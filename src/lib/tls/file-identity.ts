@@ -183,7 +183,7 @@ function getOrCreate<T>(cache: Map<Trusted, Cached<T>>, trusted: Trusted, from: 
 /**
  * Returns only the configured CAs. Never falls back to the system's, which would trust any publicly issued certificate.
  */
-const caList = (options: HandshakeOptions | undefined): readonly string[] => [options?.ca ?? []].flat().map(String)
+const caList = (options: HandshakeOptions | undefined): readonly string[] => options?.ca ?? []
 
 const isKeyDerived = ({ issuer }: X509Certificate): boolean =>
   /^CN=muster (?:servers|members) [0-9a-f]{8}$/.test(issuer)

@@ -5,7 +5,7 @@ export { type CertificateSettings, CertificateReloader } from './certificate-rel
 export { TlsAcceptor } from './tls-acceptor.js'
 export { readIssuer } from './issuer.js'
 export { tlsFileErrorCodes, readTlsFiles, type KeyMaterial } from './read-files.js'
-export { systemCas } from '../net/certificates/system-cas.js'
+export { reloadSystemCas, systemCas } from '../net/certificates/system-cas.js'
 export { createAgentCertificate, signAgentCertificate, type AgentNames } from './agent-certificate.js'
 export { readEncryptionKey, type EncryptionKey } from './encryption-key.js'
 export { ClusterIdentity, type TlsPeer, type Trusted } from './cluster-identity.js'

@@ -41,7 +41,7 @@ type Flag = keyof CertificateFileIdentityDeps['rules'] | keyof CertificateFileId
 
 const fileIdentity = (...flags: readonly Flag[]): CertificateFileIdentity =>
   new CertificateFileIdentity({
-    files: { options: { ca: ca.ca } },
+    files: { options: { ca: [ca.ca] } },
     byKey: flags.includes('key') ? testIdentity() : undefined,
     rules: {
       verifyIncoming: flags.includes('verifyIncoming'),

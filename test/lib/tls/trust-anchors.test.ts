@@ -38,7 +38,7 @@ void t.test('an intermediate CA in ca_file is trusted, but other CAs under the s
   fs.writeFileSync(file('template.json'), JSON.stringify({ consul: { address: address.slice(8), ssl }, template }))
   await muster(['template', '-once', '-consul-retry=false', `-config=${file('template.json')}`])
   t.equal(read('rendered'), 'b', 'muster template')
-  // The system's CAs are read only once, so nothing above may use them.
+  // The system's CAs are cached, so nothing above may use them.
   process.env.SSL_CERT_FILE = file('issuing.pem')
   const withoutCa = { ...request, caCert: '' }
   t.match(await providerFetch(withoutCa, new AbortController().signal), { status: 200 }, "the system's CAs")
