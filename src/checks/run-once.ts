@@ -24,7 +24,11 @@ export function runOnce(
   interrupted: AbortSignalLike,
 ): (check: CheckDefinition) => Promise<CheckResult | undefined> {
   const certificates = new CertificateReloader(usesAgentTls ? internalRpc : noTlsFiles)
-  const tls: CheckTls = { context: () => certificates.context, serverName: () => (usesAgentTls ? serverName : '') }
+  const tls: CheckTls = {
+    context: () => certificates.context,
+    trustedCas: () => certificates.trustedCas,
+    serverName: () => (usesAgentTls ? serverName : ''),
+  }
   // An AbortSignal warns of more than ten listeners.
   const signal = new LightSignal()
   interrupted.addEventListener('abort', () => {

@@ -18,6 +18,8 @@ export interface CheckResult {
 export interface CheckTls {
   /** The trusted CAs and the client certificate, if any. */
   readonly context: () => SecureContext
+  /** The CAs of `context`, in PEM. The same array until they change. */
+  readonly trustedCas: () => readonly string[]
   /** The name to verify the certificate against if the check sets none. '' means the target's name. */
   readonly serverName: () => string
 }

@@ -38,7 +38,7 @@ function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0')
       log: server.log,
       isLeader: () => state.isLeader,
       stalls: new StallClock(clock),
-      tls: { context: () => createSecureContext(), serverName: () => '' },
+      tls: { context: () => createSecureContext(), trustedCas: () => [], serverName: () => '' },
       definitions: () => server.declarations.checkDefinitions,
       otherLeader: () => (leader === server ? undefined : { id: leader.id, name: leader.name, build }),
     },

@@ -39,6 +39,7 @@ void t.test("checks present the agent's client certificate and verify the config
   })
   const asAgent = (serverName: string): CheckTls => ({
     context: () => certificates.context,
+    trustedCas: () => certificates.trustedCas,
     serverName: () => serverName,
   })
   const mutualTls = { ...served, ca: testRoot.ca, requestCert: true, rejectUnauthorized: true }

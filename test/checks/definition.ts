@@ -36,7 +36,7 @@ export const someTcp = (interval: number): Extract<CheckKindOptions, { type: 'tc
 const trusting = createSecureContext()
 
 /** Trusts Node's default CAs and presents no client certificate. */
-export const plainTls: CheckTls = { context: () => trusting, serverName: () => '' }
+export const plainTls: CheckTls = { context: () => trusting, trustedCas: () => [], serverName: () => '' }
 
 /** A run context that is never aborted. */
 export const context = (outputMaxSize = 4096, tls = plainTls): RunContext => ({

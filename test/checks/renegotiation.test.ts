@@ -10,7 +10,7 @@ import { listening } from '../support/listening.js'
 import { context, plainTls } from './definition.js'
 
 const certificates = new CertificateReloader(noTlsFiles)
-const asAgent: CheckTls = { context: () => certificates.context, serverName: () => '' }
+const asAgent: CheckTls = { ...plainTls, context: () => certificates.context }
 
 function check(port: number, tls: CheckTls) {
   const request = { url: `https://127.0.0.1:${port}/`, method: 'GET', header: {}, body: '', disableRedirects: false }

@@ -38,6 +38,6 @@ for (const [bits, status] of [
     const certificates = new CertificateReloader({ ...noTlsFiles, caFile })
     const request = { url: `https://127.0.0.1:${port}/`, method: 'GET', header: {}, body: '', disableRedirects: false }
     const options = { interval: 60_000, timeout: 60_000, tlsServerName: '', tlsSkipVerify: false }
-    const tls = { context: () => certificates.context, serverName: () => '' }
+    const tls = { context: () => certificates.context, trustedCas: () => [], serverName: () => '' }
     t.match(await kinds.http.run({ type: 'http', ...request, ...options }, context(100, tls)), { status })
   })

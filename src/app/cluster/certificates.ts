@@ -51,8 +51,11 @@ export class AgentCertificates {
 
   /** TLS options for checks: the agent's own certificates, or the system defaults. */
   get checks(): CheckTls {
+    const current = (): CertificateReloader =>
+      this.#settings.enableAgentTlsForChecks ? this.internalRpc : this.#systemDefaults
     return {
-      context: () => (this.#settings.enableAgentTlsForChecks ? this.internalRpc : this.#systemDefaults).context,
+      context: () => current().context,
+      trustedCas: () => current().trustedCas,
       serverName: () => (this.#settings.enableAgentTlsForChecks ? this.#settings.serverName : ''),
     }
   }

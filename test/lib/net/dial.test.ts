@@ -139,7 +139,11 @@ t.test('HTTP, TCP, TLS, gRPC and H2 ping checks accept an IP address as tls_serv
   })
   server.on('secureConnection', (socket: TLSSocket) => names.add(socket.servername))
   const address = `${host}:${await listening(t, server, host)}`
-  const run = context(4096, { context: () => createSecureContext({ ca: issuer.ca }), serverName: () => '' })
+  const run = context(4096, {
+    context: () => createSecureContext({ ca: issuer.ca }),
+    trustedCas: () => [],
+    serverName: () => '',
+  })
   const common = {
     address,
     useTls: true,

@@ -1,4 +1,5 @@
-import type { PeerCertificate, TLSSocket } from 'node:tls'
+import type { X509Certificate } from 'node:crypto'
+import type { TLSSocket } from 'node:tls'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { printable } from '../../../lib/text/printable.js'
 import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
@@ -9,23 +10,23 @@ import { dial } from '../../../lib/net/dial.js'
 import { dialError } from '../../../lib/net/dial-error.js'
 import { checkTls } from '../../check-tls.js'
 import type { CheckResult, PolledKind } from '../../types.js'
+import { chainOf, expiryOf, sentCertificates } from './chain.js'
+import { day, statusOfExpiry } from './limits.js'
 
 type Options = Parameters<PolledKind<'tls'>['run']>[0]
-
-const day = 86_400_000
 
 /** Maximum length of a certificate name in the output, since an untrusted peer chooses it. */
 const maxNameLength = 200
 
 interface HandshakeResult {
-  readonly certificate: PeerCertificate
+  readonly sent: readonly X509Certificate[]
   /** The OpenSSL or Node error code if the certificate is not trusted. */
   readonly trustError: string | undefined
 }
 
 /**
- * Checks a server's certificate: passing while its remaining days exceed the thresholds, and critical if it is expired,
- * untrusted or unavailable.
+ * Checks a server's certificate: passing while the first expiry in its chain is beyond the limits, and critical if it
+ * is expired, untrusted or unavailable.
  */
 export const tls: PolledKind<'tls'> = {
   type: 'tls',
@@ -44,49 +45,66 @@ export const tls: PolledKind<'tls'> = {
     if (result === 'timeout' || result === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
     if ('error' in result) return critical(dialError('tcp', options.address, result.error))
-    return evaluateCertificate(result, options, secrets, Date.now())
+    const { trustError } = result
+    const [certificate, ...issuers] = result.sent
+    if (certificate === undefined) return critical(`${options.address} presents no certificate`)
+    const now = Date.now()
+    // If the chain was verified, it does not depend on an issuer that has expired.
+    const candidates = trustError === undefined ? issuers.filter(issuer => expiryOf(issuer) > now) : issuers
+    const chain = chainOf(certificate, candidates, agentTls.trustedCas(), now)
+    return evaluateChain({ certificate, chain, trustError }, options, secrets, now)
   },
 }
 
 function handshakeResult(socket: TLSSocket): HandshakeResult {
   // Node types this as an Error, but sets a string code.
   const trustError: unknown = socket.authorizationError
-  return { certificate: socket.getPeerCertificate(), trustError: socket.authorized ? undefined : String(trustError) }
+  return {
+    sent: sentCertificates(socket),
+    trustError: socket.authorized ? undefined : String(trustError),
+  }
 }
 
 const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
+interface ServerChain extends Pick<HandshakeResult, 'trustError'> {
+  readonly certificate: X509Certificate
+  readonly chain: readonly X509Certificate[]
+}
+
 /** `now` is in Unix milliseconds. */
-function evaluateCertificate(
-  { certificate, trustError }: HandshakeResult,
+function evaluateChain(
+  { certificate, chain, trustError }: ServerChain,
   options: Options,
   secrets: SecretMask,
   now: number,
 ): CheckResult {
-  const expiresAt = Date.parse(certificate.valid_to)
-  const prefix = `The certificate "${nameOf(certificate, secrets)}" of ${options.address}`
+  const first = chain.reduce((earliest, one) => (expiryOf(one) < expiryOf(earliest) ? one : earliest))
+  const expiresAt = expiryOf(first)
+  const own = `The certificate "${nameOf(certificate, secrets)}" of ${options.address}`
+  const prefix = first === certificate ? own : `${own} depends on the CA "${nameOf(first, secrets)}", which`
   if (Number.isNaN(expiresAt)) return critical(`${prefix} does not say when it expires`)
-  const expiryDate = new Date(expiresAt).toISOString().slice(0, 10)
-  if (expiresAt <= now) return critical(`${prefix} expired on ${expiryDate}`)
+  if (expiresAt <= now) return critical(`${prefix} expired on ${dateOf(first)}`)
   if (trustError !== undefined && !options.tlsSkipVerify)
     return critical(
-      `${prefix}, which expires on ${expiryDate}, is not trusted: ${certificateError(trustError) ?? trustError}`,
+      `${own}, which expires on ${dateOf(certificate)}, is not trusted: ${certificateError(trustError) ?? trustError}`,
     )
   const remainingMs = expiresAt - now
-  const status =
-    remainingMs < options.criticalDays * day
-      ? 'critical'
-      : remainingMs < options.warningDays * day
-        ? 'warning'
-        : 'passing'
-  return { status, output: `${prefix} expires on ${expiryDate}, ${inDays(Math.floor(remainingMs / day))}` }
+  const lifetimeMs = expiryOf(certificate) - Date.parse(certificate.validFrom)
+  return {
+    status: statusOfExpiry(options, remainingMs, lifetimeMs),
+    output: `${prefix} expires on ${dateOf(first)}, ${inDays(Math.floor(remainingMs / day))}`,
+  }
 }
+
+const dateOf = (certificate: X509Certificate): string => new Date(expiryOf(certificate)).toISOString().slice(0, 10)
 
 const inDays = (days: number): string =>
   days === 0 ? 'in less than a day' : days === 1 ? 'in 1 day' : `in ${days} days`
 
 /** Returns the common name, or else the first subject alternative name. */
-function nameOf({ subject, subjectaltname: names = '' }: PeerCertificate, secrets: SecretMask): string {
+function nameOf(certificate: X509Certificate, secrets: SecretMask): string {
+  const { subject, subjectaltname: names = '' } = certificate.toLegacyObject()
   const common = [subject.CN as string | readonly string[] | undefined].flat()[0]
   return secrets.mask(printable(common ?? names.split(', ')[0] ?? ''), 0, maxNameLength)
 }

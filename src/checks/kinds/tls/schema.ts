@@ -1,4 +1,4 @@
-import { isNumber, isString } from '../../../lib/data/type-checks.js'
+import { isBoolean, isNumber, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
@@ -10,6 +10,9 @@ export interface TlsCheckOptions extends PollTiming, Tls {
   readonly warningDays: number
   /** Critical if the certificate expires in fewer days than this. */
   readonly criticalDays: number
+  /** Whether the limit is a default, which shrinks for a short-lived certificate. Missing in data of 0.6.0. */
+  readonly hasDefaultWarning?: boolean
+  readonly hasDefaultCritical?: boolean
 }
 
 const defaultWarningDays = 28
@@ -19,24 +22,26 @@ const defaultCriticalDays = 7
 export const tls: KindOf<TlsCheckOptions> = {
   name: 'tls',
   targets: ['tls'],
-  example: { tls: 'shop.example.com:443', tls_warning_days: 28, interval: '1h' },
+  example: { tls: 'shop.example.com:443', interval: '1h' },
   keys: {
     tls: {
       value: 'text',
       description:
-        'TLS certificate check: `host:port`. Warns and then turns critical as the certificate nears expiry. Critical if it is not trusted.',
+        'TLS certificate check: `host:port`. Warns and then turns critical as a certificate of the chain nears expiry. Critical if it is not trusted.',
       api: ['TLS'],
     },
     tls_warning_days: {
       value: 'count',
-      description: 'Warn if the certificate expires in fewer days than this. Must be at least `tls_critical_days`.',
+      description:
+        'Warn if the certificate expires in fewer days than this. Must be at least `tls_critical_days`. The default shrinks for a certificate that is issued for less than 90 days.',
       default: defaultWarningDays,
       api: ['TLSWarningDays', 'tls_warning_days'],
       schema: { minimum: 0 },
     },
     tls_critical_days: {
       value: 'count',
-      description: 'Critical if the certificate expires in fewer days than this. With 0, only after it has expired.',
+      description:
+        'Critical if the certificate expires in fewer days than this. With 0, only after it has expired. The default shrinks for a certificate that is issued for less than 90 days.',
       default: defaultCriticalDays,
       api: ['TLSCriticalDays', 'tls_critical_days'],
       schema: { minimum: 0 },
@@ -62,6 +67,8 @@ export const tls: KindOf<TlsCheckOptions> = {
       address: written.tls ?? '',
       warningDays: Math.max(written.tls_warning_days ?? defaultWarningDays, criticalDays),
       criticalDays,
+      hasDefaultWarning: written.tls_warning_days === undefined,
+      hasDefaultCritical: written.tls_critical_days === undefined,
       ...pollTiming(written),
       ...tlsOptions(written),
     }
@@ -70,6 +77,8 @@ export const tls: KindOf<TlsCheckOptions> = {
     address: isString,
     warningDays: isNumber,
     criticalDays: isNumber,
+    hasDefaultWarning: value => value === undefined || isBoolean(value),
+    hasDefaultCritical: value => value === undefined || isBoolean(value),
     ...timingValidators,
     ...tlsValidators,
   },

@@ -11,7 +11,7 @@ import { testCa } from '../../../support/test-ca.js'
 import { context } from '../../definition.js'
 
 const root = testCa()
-const tls = { context: () => createSecureContext({ ca: root.ca }), serverName: () => '' }
+const tls = { context: () => createSecureContext({ ca: root.ca }), trustedCas: () => [], serverName: () => '' }
 const credentials = `Basic ${btoa('me:open/sesame')}`
 
 function check(url: string, proxy: string, options = {}, more: Partial<RunContext> = {}) {

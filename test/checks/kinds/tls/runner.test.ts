@@ -136,7 +136,7 @@ t.test('a certificate health check (tls) declared in a config file runs, and tru
       'web.json': {
         checks: [
           { name: 'good', ...shared, tls_warning_days: 1, tls_server_name: 'check.test' },
-          { name: 'soon', ...shared, tls_server_name: 'check.test' },
+          { name: 'soon', ...shared, tls_warning_days: 28, tls_server_name: 'check.test' },
           { name: 'other', ...shared, tls_server_name: 'other.test' },
         ],
       },
