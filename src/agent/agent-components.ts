@@ -1,10 +1,11 @@
-import type { CatalogReads, SyncTarget } from '../catalog/index.js'
+import type { SyncTarget } from '../catalog/index.js'
 import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/index.js'
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { isSingleServer, type Settings, type WatchTargets } from '../config/index.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
-import { aliasSource } from './checks/alias-source.js'
+import { AgentAliasSource } from './checks/alias-source.js'
+import type { WatchNode } from './checks/watch-node.js'
 import type { ReloadReport } from './api.js'
 import { nodeData } from './sync/catalog-data.js'
 import { CheckHistory } from './checks/check-history.js'
@@ -44,8 +45,8 @@ export interface AgentDependencies {
   readonly configPaths: readonly string[]
   /** Treat every file in a directory as configuration, regardless of its name (`-config-format`). */
   readonly readsAnyName: boolean
-  /** Read by alias checks that target other nodes. */
-  readonly catalog: CatalogReads
+  /** For alias checks that target other nodes. */
+  readonly watchNode: WatchNode
   /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
   readonly target: SyncTarget
   readonly tokens: AgentEntryTokens
@@ -74,7 +75,7 @@ export interface AgentComponents {
   readonly local: LocalState
   /** State persisted by the previous agent process. */
   readonly restored: Restored
-  readonly aliases: ReturnType<typeof aliasSource>
+  readonly aliases: AgentAliasSource
   readonly runner: CheckRunner
   readonly tagChecks: TagChecks
   readonly states: CheckStates
@@ -107,7 +108,8 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const firstFailures = new FirstFailureLog(local, deps.log.child('checks'), clock)
   const history = new CheckHistory(local, () => clock.now())
   const restored = persistence.restore()
-  const aliases = aliasSource(settings.nodeName, local, deps.catalog, deps.clock)
+  const tokenOf = (checkId: string): string => reconciling.sync.tokenOf(checkId)
+  const aliases = new AgentAliasSource({ node: settings.nodeName, local, watchNode: deps.watchNode, tokenOf, clock })
   const createRunner = (report: CheckReports['report']): CheckRunner =>
     deps.createRunner({
       clock,

@@ -14,6 +14,7 @@ import {
 } from './agent-components.js'
 import type {
   AgentApi,
+  AliasFailure,
   DeregisterOptions,
   LocalCheck,
   LocalService,
@@ -108,6 +109,9 @@ export class Agent implements AgentApi {
   }
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
+  }
+  aliasFailures(): readonly AliasFailure[] {
+    return this.#components.aliases.failures()
   }
   /** How long the oldest local change has waited for the catalog. */
   get syncLagMs(): number {

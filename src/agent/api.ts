@@ -135,6 +135,13 @@ export interface SyncDenial {
   readonly fix: string
 }
 
+/** An alias check that cannot read its target on another node. */
+export interface AliasFailure {
+  readonly checkId: string
+  readonly cause: string
+  readonly remedy: string
+}
+
 /** A service or check of a config file that a client has deregistered, or replaced with a different one. */
 export interface Override {
   readonly kind: 'service' | 'check'

@@ -1,4 +1,4 @@
-import { Agent, resolveNodeId } from '../agent/index.js'
+import { Agent, resolveNodeId, watchCatalogNode } from '../agent/index.js'
 import { RemoteExec } from '../consumers/exec/index.js'
 import { checkProxies, createCheckRunner, type CheckRunner } from '../checks/index.js'
 import { logMembers, rpcLimitOf, type Membership } from '../cluster/index.js'
@@ -180,7 +180,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     source: config.source,
     configPaths: config.paths,
     readsAnyName: config.format !== undefined,
-    catalog,
+    watchNode: role.watchNode ?? watchCatalogNode(catalog),
     target: role.syncTarget,
     tokens,
     membership,

@@ -67,18 +67,19 @@ class Runner implements CheckRunner {
     this.#definitions.set(definition.id, definition)
     this.#counts[definition.kind.type]++
     this.#reaper.watch(definition)
+    const reason = startReason(before !== undefined, resume)
     switch (definition.kind.type) {
       case 'ttl':
         this.#ttl.start(definition, definition.kind.ttl, resume)
         break
       case 'alias':
-        this.#alias.start(definition, definition.kind)
+        this.#alias.start(definition, definition.kind, reason === 'restored')
         break
       default:
         this.#polled.start(
           definition,
           definition.kind,
-          startReason(before !== undefined, resume),
+          reason,
           resume?.isConfirmed === true ? countsAt(resume.status) : undefined,
         )
     }
@@ -111,7 +112,7 @@ class Runner implements CheckRunner {
   }
 
   unsuccessful(): readonly UnsuccessfulCheck[] {
-    return this.#polled.unsuccessful()
+    return [...this.#polled.unsuccessful(), ...this.#alias.unsuccessful()]
   }
 
   async close(): Promise<void> {

@@ -60,9 +60,17 @@ export interface AliasedCheck {
   readonly output: string
 }
 
+export interface AliasTarget {
+  readonly service: string
+  readonly node: string
+}
+
+/** The checks of a target. `unknown`: there is no data yet. `error`: why the target cannot be read. */
+export type AliasState = readonly AliasedCheck[] | 'absent' | 'unknown' | { readonly error: string }
+
 /** Provides the current state of alias targets. `onChange` fires after any change that could affect it. */
 export interface AliasSource {
-  statusOf(alias: { readonly service: string; readonly node: string }): readonly AliasedCheck[] | 'absent'
+  statusOf(target: AliasTarget, checkId: string): AliasState
   onChange(run: () => void): { close(): void }
 }
 
@@ -80,7 +88,7 @@ export interface ResumedState {
   readonly isUrgent?: boolean
 }
 
-/** A polled check that has not run with its current definition, or that has failed in its latest run. */
+/** A polled or alias check that has not run with its current definition, or that has failed in its latest run. */
 export interface UnsuccessfulCheck {
   readonly id: string
   /** When it was added or edited, in monotonic ms; -Infinity if it continues a check of the previous process. */

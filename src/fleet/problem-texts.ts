@@ -23,6 +23,7 @@ const fileTexts = {
 const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, string>> = {
   'config-warning': '% has a warning',
   'checks-late': 'its checks run late',
+  'alias-unreadable': 'the alias % cannot read its target',
   'address-lost': 'the machine has lost the address %',
   'address-family': 'a cluster port does not listen on %',
   'certificate-expiring': 'a certificate in % expires soon',

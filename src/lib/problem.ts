@@ -14,6 +14,7 @@ export const problemSeverities = {
   'sync-behind': 'error',
   'check-retained': 'warning',
   'checks-late': 'warning',
+  'alias-unreadable': 'error',
   'registrations-unsaved': 'error',
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',

@@ -1,7 +1,14 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { Agent, catalogTarget, noPersistence, openPersistence, resolveNodeId } from '../../src/agent/index.js'
+import {
+  Agent,
+  catalogTarget,
+  noPersistence,
+  openPersistence,
+  resolveNodeId,
+  watchCatalogNode,
+} from '../../src/agent/index.js'
 import type { NamedFiles } from '../../src/agent/sources/files/reload.js'
 import { Catalog } from '../../src/catalog/index.js'
 import { createCheckRunner, type RunnerDependencies } from '../../src/checks/index.js'
@@ -127,7 +134,7 @@ export async function startNode(
     configPaths: configPaths(flags),
     readsAnyName: false,
     readNamedFiles: options.readNamedFiles,
-    catalog,
+    watchNode: watchCatalogNode(catalog),
     target: catalogTarget(catalog),
     tokens: { agent: '', configFileServiceRegistration: '', default: '' },
     membership,

@@ -1,91 +1,158 @@
-import type { AliasedCheck, AliasSource } from '../../checks/index.js'
-import { exactNode, type CatalogReads, type Check } from '../../catalog/index.js'
-import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
-import { sameName } from '../../lib/text/same-name.js'
-import type { LocalState } from '../local-state.js'
+import type { AliasedCheck, AliasSource, AliasState, AliasTarget } from '../../checks/index.js'
+import type { Check } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
+import type { AliasFailure } from '../api.js'
+import type { LocalState } from '../local-state.js'
+import { deniedRead, invalidToken, noData } from './alias-failures.js'
+import type { NodeState, WatchNode } from './watch-node.js'
 
-/** Timeout of each blocking wait on another node, in milliseconds. */
-const waitTimeoutMs = 600_000
-/** Milliseconds to pause after a wait without a change: waits return at once on a closed catalog. */
-const closedPauseMs = 100
+/** The least time between two attempts to read a node, in milliseconds. */
+const retryMs = 500
+/** An alias that has had no data for this many milliseconds is a problem. */
+const maxWaitMs = 30_000
+
+interface AliasSourceDeps {
+  /** The name of this node. */
+  readonly node: string
+  readonly local: LocalState
+  readonly watchNode: WatchNode
+  /** Returns the token that syncs a check. */
+  readonly tokenOf: (checkId: string) => string
+  readonly clock: Clock
+}
+
+/** Another node as one token sees it. The checks with that target and token share it. */
+interface WatchedNode {
+  readonly node: string
+  readonly token: string
+  readonly checkIds: Set<string>
+  readonly stop: AbortController
+  /** On the monotonic clock. */
+  readonly startedAt: number
+  /** Undefined before the first read. The last state stays during an outage. */
+  state?: NodeState | 'invalid-token'
+}
+
+const keyOf = (node: string, token: string): string => JSON.stringify([node, token])
 
 /**
- * Provides the checks that alias checks mirror: from the local state for this node, and from the catalog for other
- * nodes. Includes the target's node checks, since they also remove the target from DNS.
+ * Provides the checks that alias checks mirror: from the local state for this node, and from a watch for other nodes.
+ * Includes the target's node checks, since they also remove the target from DNS.
  */
-export function aliasSource(
-  node: string,
-  local: LocalState,
-  catalog: CatalogReads,
-  clock: Clock,
-): AliasSource & { close(): void } {
-  const listeners = new Set<() => void>()
-  /** Watched remote nodes, each with the controller that cancels its watch. */
-  const watched = new Map<string, AbortController>()
-  const notify = (): void => {
-    for (const listener of [...listeners]) listener()
-  }
-  // Ignore output-only changes: they do not affect health, and mutual aliases would notify each other forever.
-  const subscription = local.subscribe(change => {
-    if (change.op !== 'output') notify()
-  })
+export class AgentAliasSource implements AliasSource {
+  readonly #deps: AliasSourceDeps
+  readonly #listeners = new Set<() => void>()
+  readonly #watched = new Map<string, WatchedNode>()
+  readonly #subscription: { close(): void }
 
-  const watchNode = async (name: string): Promise<void> => {
-    const stop = new AbortController()
-    watched.set(name, stop)
-    while (!stop.signal.aborted) {
-      const topic = catalog.nodes.topics.one(name)
-      const { index } = topic
-      if (!(await catalog.wait(topic, index, waitTimeoutMs, stop.signal)))
-        await pause(clock, closedPauseMs, stop.signal)
-      if (topic.index !== index) notify()
+  constructor(deps: AliasSourceDeps) {
+    this.#deps = deps
+    // Ignore output-only changes: they do not affect health, and mutual aliases would notify each other forever.
+    this.#subscription = deps.local.subscribe(change => {
+      if (change.op !== 'output') this.#notify()
+    })
+  }
+
+  statusOf(target: AliasTarget, checkId: string): AliasState {
+    const { node, local, tokenOf } = this.#deps
+    if (target.node === '' || sameName(target.node, node)) return localChecks(local, target.service)
+    const token = tokenOf(checkId)
+    const watched = this.#watched.get(keyOf(target.node, token)) ?? this.#watch(target.node, token)
+    watched.checkIds.add(checkId)
+    const { state } = watched
+    if (state === undefined) return 'unknown'
+    const denial = denialOf(target, state)
+    if (denial !== undefined) return { error: denial.cause }
+    return state === 'invalid-token' || !hasTarget(state, target) ? 'absent' : remoteChecks(state, target.service)
+  }
+
+  onChange(listener: () => void): { close(): void } {
+    this.#listeners.add(listener)
+    return { close: () => this.#listeners.delete(listener) }
+  }
+
+  /** The alias checks that cannot read their target. */
+  failures(): readonly AliasFailure[] {
+    const now = this.#deps.clock.monotonic()
+    return [...this.#watched.values()].flatMap(watched => {
+      const { state, checkIds, startedAt } = watched
+      return [...checkIds].flatMap(checkId => {
+        const target = this.#targetOf(checkId, watched)
+        if (target === undefined || (state === undefined && now - startedAt < maxWaitMs)) return []
+        const failure = state === undefined ? noData(target.node) : denialOf(target, state)
+        return failure === undefined ? [] : { checkId, ...failure }
+      })
+    })
+  }
+
+  close(): void {
+    this.#subscription.close()
+    this.#listeners.clear()
+    for (const { stop } of this.#watched.values()) stop.abort()
+  }
+
+  #watch(node: string, token: string): WatchedNode {
+    const startedAt = this.#deps.clock.monotonic()
+    const watched: WatchedNode = { node, token, checkIds: new Set(), stop: new AbortController(), startedAt }
+    this.#watched.set(keyOf(node, token), watched)
+    void this.#follow(watched)
+    return watched
+  }
+
+  /** Watches a node for as long as a check needs it. */
+  async #follow(watched: WatchedNode): Promise<void> {
+    const { watchNode, clock } = this.#deps
+    const { node, token, checkIds } = watched
+    const { signal } = watched.stop
+    const onState = (state: NodeState | 'invalid-token'): void => {
+      if (sameData(state, watched.state)) return
+      watched.state = state
+      this.#notify()
     }
-  }
-  const stopWatching = (): void => {
-    for (const stop of watched.values()) stop.abort()
-    watched.clear()
+    do {
+      const earliestRetry = clock.monotonic() + retryMs
+      const hasChanged = await watchNode({ node, token, onState, signal })
+      if (!hasChanged) await pause(clock, Math.max(earliestRetry - clock.monotonic(), 0), signal)
+      const outdated = [...checkIds].filter(id => this.#targetOf(id, watched) === undefined)
+      for (const id of outdated) checkIds.delete(id)
+      // A check whose token has changed needs another watch.
+      if (outdated.length > 0) this.#notify()
+    } while (checkIds.size > 0 && !signal.aborted)
+    this.#watched.delete(keyOf(node, token))
   }
 
-  return {
-    statusOf: alias => {
-      if (alias.node === '' || sameName(alias.node, node)) return localChecks(local, alias.service)
-      if (!watched.has(alias.node)) void watchNode(alias.node)
-      return remoteChecks(catalog, alias.node, alias.service)
-    },
-    onChange: listener => {
-      listeners.add(listener)
-      return {
-        close: () => {
-          listeners.delete(listener)
-          if (listeners.size === 0) stopWatching()
-        },
-      }
-    },
-    close: () => {
-      subscription.close()
-      listeners.clear()
-      stopWatching()
-    },
+  /** Returns the target of a check, unless the check no longer uses this watch. */
+  #targetOf(checkId: string, { node, token }: WatchedNode): AliasTarget | undefined {
+    const kind = this.#deps.local.checks().get(checkId)?.definition?.kind
+    return kind?.type === 'alias' && kind.node === node && this.#deps.tokenOf(checkId) === token ? kind : undefined
+  }
+
+  #notify(): void {
+    for (const listener of [...this.#listeners]) listener()
   }
 }
 
-function localChecks(local: LocalState, service: string): readonly AliasedCheck[] | 'absent' {
+function localChecks(local: LocalState, service: string): AliasState {
   const ofNode = local.checksOfService('')
   if (service === '') return ofNode
   return local.services().has(service) ? [...local.checksOfService(service), ...ofNode] : 'absent'
 }
 
-function remoteChecks(catalog: CatalogReads, node: string, service: string): readonly AliasedCheck[] | 'absent' {
-  const found = exactNode(catalog, node)
-  if (found === undefined) return 'absent'
-  if (service !== '' && catalog.services.get(found.node, service) === undefined) return 'absent'
-  return catalog.checks
-    .ofNode(found.node)
-    .filter(check => check.serviceId === '' || check.serviceId === service)
-    .map(toAliasedCheck)
+const hasTarget = ({ node, services }: NodeState, { service }: AliasTarget): boolean =>
+  node !== undefined && (service === '' || services.some(({ id }) => id === service))
+
+/** A target that is missing from a filtered result may exist. */
+function denialOf(target: AliasTarget, state: NodeState | 'invalid-token'): Omit<AliasFailure, 'checkId'> | undefined {
+  if (state === 'invalid-token') return invalidToken(target.node)
+  return state.leftOut === true && !hasTarget(state, target) ? deniedRead(target, state) : undefined
 }
+
+const remoteChecks = ({ checks }: NodeState, service: string): readonly AliasedCheck[] =>
+  checks.filter(check => check.serviceId === '' || check.serviceId === service).map(toAliasedCheck)
 
 const toAliasedCheck = (check: Check): AliasedCheck => ({
   name: check.name,

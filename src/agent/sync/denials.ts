@@ -62,15 +62,24 @@ function grantFor(service: string, { node, datacenter }: DenialContext): string 
   return service === '' ? `node-identity ${node}:${datacenter}` : `service-identity ${service}`
 }
 
+interface Permission {
+  readonly resource: 'node' | 'service'
+  readonly access: 'read' | 'write'
+  readonly name: string
+}
+
+/** Parses a permission such as `service:write on "web"`. */
+const parseWrite = (permission: string): Permission => ({
+  resource: permission.startsWith('node:') ? 'node' : 'service',
+  access: 'write',
+  name: String(tryParseJson(permission.slice(permission.indexOf('"')))),
+})
+
 /** Uses a policy, because an identity would also let the token read all services. */
-function grantToToken(accessor: string, permission: string): string {
-  const rule = ruleFor({
-    resource: permission.startsWith('node:') ? 'node' : 'service',
-    access: 'write',
-    name: String(tryParseJson(permission.slice(permission.indexOf('"')))),
-    isPrefix: false,
-  })
-  const policy = `register-${createHash('sha256').update(`${accessor} ${rule}`).digest('hex').slice(0, 8)}`
+export function grantToToken(accessor: string, permission: Permission): string {
+  const rule = ruleFor({ ...permission, isPrefix: false })
+  const prefix = permission.access === 'write' ? 'register' : 'read'
+  const policy = `${prefix}-${createHash('sha256').update(`${accessor} ${rule}`).digest('hex').slice(0, 8)}`
   return `muster acl policy create -name ${policy} -rules ${shellWord(rule)} && muster acl token update -id ${accessor} -append-policy-name ${policy}`
 }
 
@@ -80,7 +89,7 @@ function ownTokenFix(
   grant: string,
   origin: EntryOrigin | undefined,
 ): string {
-  if (accessor !== '') return `${grantToToken(accessor, permission)} && muster reload`
+  if (accessor !== '') return `${grantToToken(accessor, parseWrite(permission))} && muster reload`
   const { isDeclarative = false, name = '', tokenKey = `"token" in the ${name}` } = origin?.source ?? {}
   const use = isDeclarative ? `set it as ${tokenKey}` : 'register again with it'
   return `muster acl token create -${grant}  # then ${use}`

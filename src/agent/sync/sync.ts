@@ -162,6 +162,11 @@ export class Sync {
     return this.#denials.all.map(denial => describeDenial(denial, context))
   }
 
+  /** Returns the token that a check is synced with. */
+  tokenOf(checkId: string): string {
+    return this.#tokens.check(checkId)
+  }
+
   /** Retries denied entries, if there are any. Resolves when the attempt is over. */
   retryDenied(): Promise<void> {
     if (this.#denials.count === 0 || this.#state === 'stopped') return Promise.resolve()

@@ -1,6 +1,6 @@
-import type { LocalCheck, LocalReads } from '../../agent/index.js'
+import type { Agent, LocalCheck } from '../../agent/index.js'
 import type { CheckRunner } from '../../checks/index.js'
-import type { Problem } from '../../lib/problem.js'
+import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { ProblemSource } from './problem-list.js'
@@ -23,22 +23,48 @@ export const lateCheckProblems =
     ]
   }
 
-const maxRetainedChecks = 50
+/** Of each kind of problem. */
+const maxListedChecks = 50
+
+interface CheckProblem extends Pick<Problem, 'cause' | 'remedy'> {
+  readonly check: LocalCheck
+}
+
+/** Lists problems of single checks to the callers that may read those checks. */
+const problemsOfChecks =
+  (code: ProblemCode, node: string, list: () => readonly CheckProblem[]): ProblemSource =>
+  ({ authorizer }) => {
+    const permissionFor = ({ serviceId, serviceName }: LocalCheck) =>
+      serviceId === ''
+        ? ({ resource: 'node', name: node } as const)
+        : ({ resource: 'service', name: serviceName } as const)
+    return list()
+      .filter(({ check }) => authorizer.allows(permissionFor(check).resource, 'read', permissionFor(check).name))
+      .slice(0, maxListedChecks)
+      .map(({ check, cause, remedy }) => ({
+        code,
+        subject: `check ${JSON.stringify(check.id)}`,
+        cause,
+        remedy,
+        visibility: () => ({ requires: [permissionFor(check)] }),
+      }))
+  }
+
+export const aliasProblems = (agent: Pick<Agent, 'checks' | 'aliasFailures' | 'settings'>): ProblemSource =>
+  problemsOfChecks('alias-unreadable', agent.settings.nodeName, () =>
+    agent.aliasFailures().flatMap(({ checkId, cause, remedy }) => {
+      const check = agent.checks().get(checkId)
+      return check === undefined ? [] : { check, cause, remedy }
+    }),
+  )
 
 /** The checks that run only because their services would otherwise count as healthy. */
-export const retainedCheckProblems =
-  (agent: Pick<LocalReads, 'checks'>): ProblemSource =>
-  ({ authorizer }) =>
+export const retainedCheckProblems = (agent: Pick<Agent, 'checks' | 'settings'>): ProblemSource =>
+  problemsOfChecks('check-retained', agent.settings.nodeName, () =>
     [...agent.checks().values()]
       .filter(({ origin }) => (origin.inheritedFrom ?? origin.originalId) !== undefined)
-      .filter(({ serviceName }) => authorizer.allows('service', 'read', serviceName))
-      .slice(0, maxRetainedChecks)
-      .map(check => ({
-        code: 'check-retained',
-        subject: `check ${JSON.stringify(check.id)}`,
-        ...whyRetained(check),
-        visibility: () => ({ requires: [{ resource: 'service', name: check.serviceName }] }),
-      }))
+      .map(check => ({ check, ...whyRetained(check) })),
+  )
 
 function whyRetained({ id, serviceId, origin }: LocalCheck): Pick<Problem, 'cause' | 'remedy'> {
   const service = `the service ${JSON.stringify(serviceId)}`

@@ -24,6 +24,7 @@ import { takeNewNodeId, type NewNodeIdDeps } from '../cluster/new-node-id.js'
 import { giveUpCopiedEnrollment } from '../enrollment/host-name-change.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from '../cluster/client-dns.js'
+import { watchViewedNode } from '../cluster/watch-viewed-node.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
@@ -68,6 +69,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
       ...remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
       allowsAll: !settings.acl.enabled,
     },
+    watchNode: watchViewedNode(views, permissions),
     alwaysCurrent: true,
     clusterChange: pool.clusterChange,
     isSingleServer: false,

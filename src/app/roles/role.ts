@@ -1,5 +1,5 @@
 import type { DenialTracker } from '../../policy/index.js'
-import type { AgentApi } from '../../agent/index.js'
+import type { AgentApi, WatchNode } from '../../agent/index.js'
 import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
 import type { CheckTls } from '../../checks/index.js'
 import type { WebProxies } from '../../lib/http/proxy-variables.js'
@@ -79,9 +79,12 @@ export interface ServerChangeLog extends ChangeLogs {
 
 /** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */
 export interface AgentRole {
+  /** On a client agent, it has only the entries of the names that DNS clients have recently queried. */
   readonly catalog: Catalog
   readonly membership: Membership
   readonly syncTarget: SyncTarget
+  /** How alias checks follow other nodes. Absent on a server, whose catalog is complete. */
+  readonly watchNode?: WatchNode
   /** Whether every catalog read reflects all acknowledged writes without contacting another agent. */
   readonly alwaysCurrent: boolean
   readonly forward: Forwarding

@@ -7,6 +7,7 @@ const topics: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'acl': 'acl',
     'address': 'address',
+    'alias': 'checks',
     'catalog': 'catalog',
     'certificate': 'certificates',
     'change': 'changes',

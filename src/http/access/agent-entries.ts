@@ -43,9 +43,10 @@ export function requireCheckOwnerWrite(
 }
 
 /** Sources for looking up the targets of alias checks, on this node and others. */
-interface AliasTargets {
+export interface AliasTargets {
   readonly agent: Pick<AgentApi, 'services'>
-  readonly catalog: Pick<CatalogReads, 'nodes' | 'services'>
+  /** Undefined on a client agent, whose catalog is partial. */
+  readonly catalog: Pick<CatalogReads, 'nodes' | 'services'> | undefined
   readonly nodeName: string
 }
 
@@ -57,18 +58,25 @@ interface AliasTargets {
  */
 export function requireAliasTargetRead(
   caller: Caller,
-  { kind }: Pick<CheckDefinition, 'kind'>,
+  { kind, token }: Pick<CheckDefinition, 'kind' | 'token'>,
   { agent, catalog, nodeName }: AliasTargets,
   registeredWith?: string,
 ): void {
   if (caller.unrestricted || kind.type !== 'alias') return
   const { node, service: id } = kind
   const isLocalNode = node === '' || sameName(node, nodeName)
-  const found = isLocalNode ? nodeName : exactNode(catalog, node)?.node
-  if (!isLocalNode || id === '') requireRead(caller, 'node', found, node === '' ? nodeName : node)
-  if (id === '' || (isLocalNode && id === registeredWith)) return
-  const service = isLocalNode ? agent.services().get(id)?.definition.name : catalog.services.get(found ?? '', id)?.name
-  requireRead(caller, 'service', service, id)
+  if (isLocalNode) {
+    if (id === '') requireRead(caller, 'node', nodeName, node === '' ? nodeName : node)
+    else if (id !== registeredWith) requireRead(caller, 'service', agent.services().get(id)?.definition.name, id)
+  } else if (catalog === undefined) {
+    // A client agent reads the target with the check's token. Without one, it uses a token of the agent.
+    requireRead(caller, 'node', token === '' ? undefined : node, node)
+    if (id !== '' && token === '') requireRead(caller, 'service', undefined, id)
+  } else {
+    const found = exactNode(catalog, node)?.node
+    requireRead(caller, 'node', found, node)
+    if (id !== '') requireRead(caller, 'service', catalog.services.get(found ?? '', id)?.name, id)
+  }
 }
 
 function requireRead(caller: Caller, resource: 'node' | 'service', found: string | undefined, by: string): void {

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { Agent } from '../../../src/agent/index.js'
+import { Agent, watchCatalogNode } from '../../../src/agent/index.js'
 import { createCheckRunner, type CheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
 import type { Membership } from '../../../src/cluster/index.js'
 import { ConfigSource, agentFlags, configPaths } from '../../../src/config/index.js'
@@ -79,7 +79,7 @@ export class Machine {
       source,
       configPaths: configPaths(flags),
       readsAnyName: false,
-      catalog: this.servers.catalog,
+      watchNode: watchCatalogNode(this.servers.catalog),
       target: this.servers.target,
       tokens: { agent: 'agent', configFileServiceRegistration: 'files', default: 'default' },
       membership: membership as Membership,

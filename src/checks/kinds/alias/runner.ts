@@ -1,19 +1,16 @@
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { CheckDefinition } from '../../schema/index.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
-import type { AliasedCheck, AliasSource, CheckResult } from '../../types.js'
+import type { AliasSource, AliasState, AliasTarget, CheckResult, UnsuccessfulCheck } from '../../types.js'
 import { redefine } from '../../redefine.js'
 
 /** Aliases are evaluated at this interval even without a reported change. */
 const sweepIntervalMs = 60_000
 
-interface AliasTarget {
-  readonly service: string
-  readonly node: string
-}
 interface Alias {
   definition: CheckDefinition
   readonly target: AliasTarget
+  readonly changedAt: number
   last: CheckResult | undefined
 }
 
@@ -36,8 +33,9 @@ export class AliasChecks {
     this.#report = report
   }
 
-  start(definition: CheckDefinition, target: AliasTarget): void {
-    this.#checks.set(definition.id, { definition, target, last: undefined })
+  start(definition: CheckDefinition, target: AliasTarget, isRestored: boolean): void {
+    const changedAt = isRestored ? -Infinity : this.#clock.monotonic()
+    this.#checks.set(definition.id, { definition, target, changedAt, last: undefined })
     this.#subscription ??= this.#source.onChange(() => {
       this.#scheduleRound()
     })
@@ -51,6 +49,14 @@ export class AliasChecks {
 
   stop(id: string): void {
     if (this.#checks.delete(id) && this.#checks.size === 0) this.close()
+  }
+
+  /** An alias of a drained target cannot pass, so any result counts as an earlier success. */
+  unsuccessful(): readonly UnsuccessfulCheck[] {
+    return [...this.#checks].flatMap(([id, { changedAt, last }]) => {
+      const hasRun = last !== undefined
+      return hasRun && last.status !== 'critical' ? [] : { id, changedAt, hasRun, hasPassed: hasRun }
+    })
   }
 
   close(): void {
@@ -80,7 +86,9 @@ export class AliasChecks {
     for (const [id, check] of [...this.#checks]) {
       // An earlier report in this round may have stopped the check.
       if (this.#checks.get(id) !== check) continue
-      const result = aliasResult(id, check.target, this.#source.statusOf(check.target), check.definition.outputMaxSize)
+      const state = this.#source.statusOf(check.target, id)
+      if (state === 'unknown') continue
+      const result = aliasResult(id, check.target, state, check.definition.outputMaxSize)
       if (check.last?.status === result.status && check.last.output === result.output) continue
       check.last = result
       this.#report(check.definition, result)
@@ -92,7 +100,7 @@ export class AliasChecks {
 function aliasResult(
   id: string,
   target: AliasTarget,
-  found: readonly AliasedCheck[] | 'absent',
+  found: Exclude<AliasState, 'unknown'>,
   outputMaxSize: number,
 ): CheckResult {
   if (found === 'absent') {
@@ -103,6 +111,7 @@ function aliasResult(
       output: `Service ${service} could not be found on ${node === '' ? 'this node' : `node ${node}`}`,
     }
   }
+  if ('error' in found) return { status: 'critical', output: found.error }
   // Exclude the alias itself, or it would keep its own status forever.
   const others = found.filter(check => check.id !== id)
   if (others.length === 0) return { status: 'passing', output: 'No checks found.' }

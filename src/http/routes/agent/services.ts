@@ -6,6 +6,7 @@ import type { CountedReads } from '../../../lib/data/counted-map.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import {
+  type AliasTargets,
   requireAliasTargetRead,
   requireCheckWrite,
   requireCheckOwnerWrite,
@@ -289,9 +290,15 @@ function register(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
     .then(() => empty(200, warningHeader(serviceWarnings(registration.definition, agent.checks()))))
 }
 
+const aliasTargets = ({ agent, catalog, settings }: RouteDeps): AliasTargets => ({
+  agent,
+  catalog: settings().server ? catalog : undefined,
+  nodeName: settings().nodeName,
+})
+
 /** Parses and authorizes a service registration. */
 function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistration {
-  const { agent, catalog, settings, callers } = deps
+  const { agent, settings, callers } = deps
   const { body, query, caller } = request
   const existing = (id: string) => {
     if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
@@ -308,7 +315,7 @@ function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistra
   const { nodeName } = settings()
   for (const check of definition.checks) {
     if (agent.checks().has(check.id)) requireCheckWrite(caller, agent, nodeName, check.id)
-    requireAliasTargetRead(caller, check, { agent, catalog, nodeName }, definition.id)
+    requireAliasTargetRead(caller, check, aliasTargets(deps), definition.id)
   }
   const replaceExistingChecks =
     query.has('replace-existing-checks')
@@ -332,7 +339,8 @@ async function deregister({ agent }: RouteDeps, request: ApiRequest): Promise<Ap
   return empty(200, [...headers, ...warningHeader([warning])])
 }
 
-async function registerCheck({ agent, catalog, settings }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+async function registerCheck(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { agent, settings } = deps
   const { body, query, caller, header } = request
   const { nodeName } = settings()
   const existing = (id: string) => {
@@ -345,7 +353,7 @@ async function registerCheck({ agent, catalog, settings }: RouteDeps, request: A
     rejectUnknownEntry(request.consul, 'service of a check', definition.serviceId, agent.services())
   requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
   if (agent.checks().has(definition.id)) requireCheckWrite(caller, agent, nodeName, definition.id)
-  requireAliasTargetRead(caller, definition, { agent, catalog, nodeName })
+  requireAliasTargetRead(caller, definition, aliasTargets(deps))
   await agent.registerCheck(definition, request.cause())
   return empty(200, warningHeader(checkWarnings(definition, agent.checks())))
 }
