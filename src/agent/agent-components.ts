@@ -10,7 +10,8 @@ import type { ReloadReport } from './api.js'
 import { nodeData } from './sync/catalog-data.js'
 import { CheckHistory } from './checks/check-history.js'
 import { CheckStates } from './checks/check-states.js'
-import type { AgentEntryTokens } from './sync/entry-tokens.js'
+import { EntryTokens, type AgentEntryTokens } from './sync/entry-tokens.js'
+import { HealthState } from './health-state.js'
 import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
@@ -73,6 +74,7 @@ export interface AgentDependencies {
 const checkConcurrency = 128
 export interface AgentComponents {
   readonly local: LocalState
+  readonly health: HealthState
   /** State persisted by the previous agent process. */
   readonly restored: Restored
   readonly aliases: AgentAliasSource
@@ -108,8 +110,17 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const firstFailures = new FirstFailureLog(local, deps.log.child('checks'), clock)
   const history = new CheckHistory(local, () => clock.now())
   const restored = persistence.restore()
-  const tokenOf = (checkId: string): string => reconciling.sync.tokenOf(checkId)
-  const aliases = new AgentAliasSource({ node: settings.nodeName, local, watchNode: deps.watchNode, tokenOf, clock })
+  const health = new HealthState(local, service => reconciling.sync.publishedStatus(service))
+  const tokens = new EntryTokens(local, deps.tokens)
+  const tokenOf = (checkId: string): string => tokens.check(checkId)
+  const aliases = new AgentAliasSource({
+    node: settings.nodeName,
+    local,
+    health,
+    watchNode: deps.watchNode,
+    tokenOf,
+    clock,
+  })
   const createRunner = (report: CheckReports['report']): CheckRunner =>
     deps.createRunner({
       clock,
@@ -129,19 +140,26 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const runner = createRunner((id, status, output) => {
     firstFailures.record(id, status, reloader.settings.discardCheckOutput ? '' : output)
     local.setStatus(id, status, output)
+    health.release(id)
   })
   const tagChecks = new TagChecks({ local, createRunner, bootId: deps.bootId, log: deps.log.child('checks') })
   const states = createCheckStates(deps, { local, runner, restored })
-  const reconciling = createReconciling(deps, { local, runner, states, restored }, events)
+  const reconciling = createReconciling(deps, { local, health, runner, states, restored }, events)
   const { reloader, registrations } = reconciling
   registerGauges(deps, local)
-  return { local, restored, aliases, runner, tagChecks, states, history, firstFailures, ...reconciling }
+  return { local, health, restored, aliases, runner, tagChecks, states, history, firstFailures, ...reconciling }
 }
 
 /** Creates the reconciler, the components that give it its inputs, and those that report its results. */
 function createReconciling(
   deps: AgentDependencies,
-  { local, runner, states, restored }: Pick<AgentComponents, 'local' | 'runner' | 'states' | 'restored'>,
+  {
+    local,
+    health,
+    runner,
+    states,
+    restored,
+  }: Pick<AgentComponents, 'local' | 'health' | 'runner' | 'states' | 'restored'>,
   events: ReloadEvents,
 ) {
   const { persistence, clock } = deps
@@ -157,6 +175,7 @@ function createReconciling(
     },
     secrets: deps.initial.load.secrets,
     local,
+    health,
     runner,
     states,
     persistence,
@@ -164,7 +183,7 @@ function createReconciling(
     log,
   })
   const registrations = new Registrations({ local, reconciler, persistence, clock, log })
-  const sync = createSync(deps, { local, reconciler }, settings)
+  const sync = createSync(deps, { health, reconciler }, settings)
   const reloader = createReloader(deps, { reconciler, sync }, events)
   const autoReload = new AutoReload({ ...deps, log, reloader })
   const sources = createSources(deps, reconciler, settings)
@@ -209,12 +228,12 @@ function createCheckStates(
 /** `current` returns the active settings, which reloads replace. */
 function createSync(
   deps: AgentDependencies,
-  { local, reconciler }: Pick<AgentComponents, 'local' | 'reconciler'>,
+  { health, reconciler }: Pick<AgentComponents, 'health' | 'reconciler'>,
   current: () => Settings,
 ): Sync {
   const { settings, target, tokens, nodeId, membership, clock, random, metrics } = deps
   return new Sync({
-    local,
+    local: health,
     target,
     tokens,
     beforeFullSync: () => {

@@ -16,6 +16,7 @@ import type {
   AgentApi,
   AliasFailure,
   DeregisterOptions,
+  HealthReads,
   LocalCheck,
   LocalService,
   Override,
@@ -71,6 +72,9 @@ export class Agent implements AgentApi {
 
   get settings(): Settings {
     return this.#components.reloader.settings
+  }
+  get health(): HealthReads {
+    return this.#components.health
   }
   get declared(): Declared {
     return this.#components.reloader.load.declared

@@ -79,6 +79,13 @@ export interface LocalReads {
   waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean>
 }
 
+/** The services and checks as they decide about traffic. See `HealthState`. */
+export interface HealthReads {
+  services(): ReadonlyMap<string, LocalService>
+  checks(): Pick<ReadonlyMap<string, LocalCheck>, 'get' | 'has'> & { values(): Iterable<LocalCheck> }
+  checksOfService(serviceId: string): readonly LocalCheck[]
+}
+
 export interface ReloadReport {
   /** Sequence number. The initial load is 1. */
   readonly number: number
@@ -177,6 +184,7 @@ export interface ServiceRegistration {
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
   readonly nodeId: string
+  readonly health: HealthReads
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
   readonly lastReload: ReloadReport

@@ -4,7 +4,7 @@ import { maxReportedEntries, type ReportedCheck, type StatusReport } from '../mo
 import type { AgentApi } from './api.js'
 import { checkData, nodeData, serviceData } from './sync/catalog-data.js'
 
-type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'checks' | 'checksOfService' | 'readiness'>
+type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'health' | 'readiness'>
 
 const unsynced = { created: 1, modified: 1 } as Pick<Node, 'created' | 'modified'>
 
@@ -40,8 +40,9 @@ export function withLocalChecks(agent: LocalAgent, instances: readonly Instance[
 /** Returns undefined while the agent is starting or leaving. */
 export function statusReport(agent: LocalAgent): StatusReport | undefined {
   if (localNode(agent) === undefined) return undefined
-  const isComplete = agent.services().size + agent.checks().size <= maxReportedEntries
-  const checks = [...agent.checks().values()]
+  const all = [...agent.health.checks().values()]
+  const isComplete = agent.services().size + all.length <= maxReportedEntries
+  const checks = all
     .sort((a, b) => (b.since ?? 0) - (a.since ?? 0))
     .slice(0, maxReportedEntries)
     .map(({ id, serviceId, status }): ReportedCheck => [id, serviceId, status])
@@ -49,7 +50,7 @@ export function statusReport(agent: LocalAgent): StatusReport | undefined {
 }
 
 const localChecks = (agent: LocalAgent, serviceId: string): readonly Check[] =>
-  [...agent.checksOfService(''), ...agent.checksOfService(serviceId)].map(check => ({
+  [...agent.health.checksOfService(''), ...agent.health.checksOfService(serviceId)].map(check => ({
     ...checkData(agent.settings.nodeName, check),
     ...unsynced,
     serviceName: '',

@@ -5,7 +5,8 @@ import { pause } from '../../lib/async/pause.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
-import type { AliasFailure } from '../api.js'
+import type { AliasFailure, HealthReads } from '../api.js'
+import type { WatchedHealth } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
 import { deniedRead, invalidToken, noData } from './alias-failures.js'
 import type { NodeState, WatchNode } from './watch-node.js'
@@ -18,7 +19,8 @@ const maxWaitMs = 30_000
 interface AliasSourceDeps {
   /** The name of this node. */
   readonly node: string
-  readonly local: LocalState
+  readonly local: Pick<LocalState, 'checks'>
+  readonly health: WatchedHealth
   readonly watchNode: WatchNode
   /** Returns the token that syncs a check. */
   readonly tokenOf: (checkId: string) => string
@@ -52,14 +54,14 @@ export class AgentAliasSource implements AliasSource {
   constructor(deps: AliasSourceDeps) {
     this.#deps = deps
     // Ignore output-only changes: they do not affect health, and mutual aliases would notify each other forever.
-    this.#subscription = deps.local.subscribe(change => {
+    this.#subscription = deps.health.subscribe(change => {
       if (change.op !== 'output') this.#notify()
     })
   }
 
   statusOf(target: AliasTarget, checkId: string): AliasState {
-    const { node, local, tokenOf } = this.#deps
-    if (target.node === '' || sameName(target.node, node)) return localChecks(local, target.service)
+    const { node, health, tokenOf } = this.#deps
+    if (target.node === '' || sameName(target.node, node)) return localChecks(health, target.service)
     const token = tokenOf(checkId)
     const watched = this.#watched.get(keyOf(target.node, token)) ?? this.#watch(target.node, token)
     watched.checkIds.add(checkId)
@@ -136,7 +138,7 @@ export class AgentAliasSource implements AliasSource {
   }
 }
 
-function localChecks(local: LocalState, service: string): AliasState {
+function localChecks(local: HealthReads, service: string): AliasState {
   const ofNode = local.checksOfService('')
   if (service === '') return ofNode
   return local.services().has(service) ? [...local.checksOfService(service), ...ofNode] : 'absent'

@@ -2,12 +2,15 @@ import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
 import type { CheckStates } from '../checks/check-states.js'
 import type { InitialState } from '../checks/initial-states.js'
+import type { HealthState } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
 import { originText, type Entry } from '../sources/source.js'
 import type { Difference, Differences } from './compare.js'
+import { startsUnproven } from './withhold-checks.js'
 
 export interface ApplyDependencies {
   readonly local: LocalState
+  readonly health: HealthState
   readonly runner: CheckRunner
   readonly states: CheckStates
 }
@@ -21,7 +24,7 @@ export function apply(
   deps: ApplyDependencies,
   registered: ReadonlySet<string> = new Set(),
 ): void {
-  const { local, runner, states } = deps
+  const { local, health, runner, states } = deps
   const initial = states.initialStates(checks, registered)
   const run = (difference: Difference<unknown>, change: () => void): void => {
     local.because(local.cause ?? causeOf(difference), change)
@@ -33,21 +36,37 @@ export function apply(
         local.putService(desired.definition, desired.origin)
       })
   }
+  const withheld = withhold(
+    checks.filter(one => startsUnproven(one, initial)),
+    health,
+  )
   for (const { id, serviceId, desired } of markers) {
     if (desired === undefined) local.removeCheck(id)
     else local.mark(serviceId === '' ? undefined : serviceId, desired.reason, desired.since)
   }
   for (const difference of checks)
     run(difference, () => {
-      const { id, desired } = difference
-      if ((desired === undefined || initial.has(id)) && local.removeCheck(id)) runner.stop(id)
+      const { id, running, desired } = difference
+      const isReplaced = desired === undefined || initial.has(id)
+      if (isReplaced && local.removeCheck(id)) runner.stop(id)
       if (desired !== undefined) putCheck(desired, initial.get(id), deps)
+      const continues = !isReplaced && running?.definition.serviceId === desired.definition.serviceId
+      if (!continues && !withheld.has(id)) health.release(id)
     })
   for (const difference of services)
     if (difference.desired === undefined)
       run(difference, () => {
         local.removeService(difference.id)
       })
+}
+
+/** Withholds the checks whose service or node is serving. Returns their IDs. */
+function withhold(unproven: Differences['checks'], health: HealthState): ReadonlySet<string> {
+  if (unproven.length === 0) return new Set()
+  const isServing = health.servingTest()
+  const selected = unproven.filter(({ desired }) => desired !== undefined && isServing(desired.definition.serviceId))
+  for (const one of selected) if (one.desired !== undefined) health.withhold(one.desired.definition, causeOf(one))
+  return new Set(selected.map(({ id }) => id))
 }
 
 function putCheck(

@@ -1,6 +1,6 @@
 import type { DeniedSyncEntry, EntryCauses } from '../../catalog/index.js'
 import type { Cause } from '../../model/changes.js'
-import type { LocalState } from '../local-state.js'
+import type { WatchedHealth } from '../health-state.js'
 import { originText } from '../sources/source.js'
 
 type ByEntry = Readonly<Record<'service' | 'check', Map<string, Cause | undefined>>>
@@ -9,10 +9,10 @@ const empty = (): ByEntry => ({ service: new Map(), check: new Map() })
 
 /** Remembers why entries have changed locally, until a sync has reported that for the servers' change log. */
 export class SyncCauses {
-  readonly #local: LocalState
+  readonly #local: WatchedHealth
   #unsent = empty()
 
-  constructor(local: LocalState) {
+  constructor(local: WatchedHealth) {
     this.#local = local
     local.subscribe(({ kind, id, op }) => {
       if (op !== 'output') this.#unsent[kind].set(id, local.cause)

@@ -11,7 +11,7 @@ import {
 } from '../../catalog/index.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { sameData } from '../../lib/data/plain-data.js'
-import type { LocalCheck, LocalReads } from '../api.js'
+import type { LocalCheck, HealthReads } from '../api.js'
 import { originText } from '../sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
@@ -25,7 +25,7 @@ export type ConsulService = Omit<ServiceData, 'node'> | undefined
  * Whether the ID is that of the server's `consul` service, which the cluster manages unless the agent has its own
  * service with that ID.
  */
-const isClusterManaged = (id: string, local: LocalReads, consulService: ConsulService): boolean =>
+const isClusterManaged = (id: string, local: HealthReads, consulService: ConsulService): boolean =>
   id === consulService?.id && !local.services().has(id)
 
 /** A catalog entry of this node that was changed externally and is being corrected. */
@@ -61,7 +61,7 @@ export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
  * declared locally) and the tags of services with tag override. `ignoreOutput` skips checks that differ only in output.
  */
 export function compare(
-  local: LocalReads,
+  local: HealthReads,
   remote: NodeContents,
   node: NodeData,
   options: CompareOptions,
@@ -83,7 +83,7 @@ export function compare(
 export const sameNode = (remote: NodeContents, desired: NodeData): boolean =>
   remote.node !== undefined && nodeFields.equal(withMaps(remote.node), withMaps(desired), ['node', 'origin'])
 
-function compareServices(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
+function compareServices(local: HealthReads, remote: NodeContents, node: string, options: CompareOptions) {
   const remoteById = new Map(remote.services.map(service => [service.id, service]))
   const put: ServiceData[] = []
   const corrections: Correction[] = []
@@ -118,11 +118,12 @@ function compareServices(local: LocalReads, remote: NodeContents, node: string, 
   return { put, remove, corrections, tags }
 }
 
-function compareChecks(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
+function compareChecks(local: HealthReads, remote: NodeContents, node: string, options: CompareOptions) {
   const remoteById = new Map(remote.checks.map(check => [check.id, check]))
   const put: CheckData[] = []
   const corrections: Correction[] = []
-  for (const [id, check] of local.checks()) {
+  for (const check of local.checks().values()) {
+    const { id } = check
     if (id === serfHealthCheckId) continue
     const stored = remoteById.get(id)
     const desired = checkData(node, check)
@@ -145,7 +146,7 @@ function compareChecks(local: LocalReads, remote: NodeContents, node: string, op
  * Checks carry their service's name and tags as of their own last write, both locally and in the catalog. A check that
  * was re-registered with its service has the new tags; a standalone check keeps the old ones.
  */
-function hasOldTags(stored: Check, check: LocalCheck, local: LocalReads): boolean {
+function hasOldTags(stored: Check, check: LocalCheck, local: HealthReads): boolean {
   const service = local.services().get(check.serviceId)?.definition
   if (service === undefined || service.enableTagOverride) return false
   return (
@@ -154,7 +155,7 @@ function hasOldTags(stored: Check, check: LocalCheck, local: LocalReads): boolea
   )
 }
 
-const isForeign = (check: Check, local: LocalReads, consulService: ConsulService): boolean =>
+const isForeign = (check: Check, local: HealthReads, consulService: ConsulService): boolean =>
   check.id !== serfHealthCheckId
   && !isClusterManaged(check.serviceId, local, consulService)
   && !local.checks().has(check.id)

@@ -5,12 +5,12 @@ import { shellWord } from '../../lib/text/shell-word.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import { isEnrolledName } from '../../model/acl/join-scope.js'
 import { ruleFor } from '../../policy/index.js'
-import type { LocalReads, SyncDenial } from '../api.js'
+import type { HealthReads, SyncDenial } from '../api.js'
 import type { EntryOrigin } from '../sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'
 
 interface DenialContext {
-  readonly local: LocalReads
+  readonly local: HealthReads
   readonly tokens: Pick<EntryTokens, 'hasOwn'>
   readonly node: string
   readonly datacenter: string

@@ -1,5 +1,5 @@
 import type { DeniedSyncEntry, SyncRequest } from '../../catalog/index.js'
-import type { LocalReads } from '../api.js'
+import type { HealthReads } from '../api.js'
 
 /** The agent's ACL tokens for syncing local state to the catalog; '' means none. They may change at any time. */
 export interface AgentEntryTokens {
@@ -18,12 +18,12 @@ export interface TokenBatch {
 }
 
 export class EntryTokens {
-  readonly #local: LocalReads
+  readonly #local: HealthReads
   readonly #tokens: AgentEntryTokens
   /** Tokens of entries that were removed locally but not yet from the catalog. */
   readonly #removedTokens = new Map<string, string>()
 
-  constructor(local: LocalReads, tokens: AgentEntryTokens) {
+  constructor(local: HealthReads, tokens: AgentEntryTokens) {
     this.#local = local
     this.#tokens = tokens
   }

@@ -1,11 +1,11 @@
 import type { NodeData, SyncRequest } from '../../catalog/index.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
-import type { LocalState } from '../local-state.js'
+import type { WatchedHealth } from '../health-state.js'
 import { checkData, serviceData } from './catalog-data.js'
 import type { ConsulService } from './compare.js'
 
 export interface LocalChangesDeps {
-  readonly local: LocalState
+  readonly local: WatchedHealth
   readonly node: () => NodeData
   readonly consulService: ConsulService
 }

@@ -1,4 +1,6 @@
 import type { NodeData, SyncTarget } from '../../catalog/index.js'
+import type { ServiceDefinition } from '../../config/index.js'
+import type { CheckStatus } from '../../model/catalog/health.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
@@ -9,7 +11,8 @@ import type { SyncDenial } from '../api.js'
 import { localChanges } from './local-changes.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
-import type { LocalChange, LocalState } from '../local-state.js'
+import type { WatchedHealth } from '../health-state.js'
+import type { LocalChange } from '../local-state.js'
 import { compare, isEmpty, removalsOfRenamed, sameNode, union, type Correction, type ConsulService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
@@ -18,7 +21,7 @@ import { isWorking, next, type SyncEvent, type AntiEntropyState } from './state.
 import { UnitWriter } from './unit-writer.js'
 
 export interface SyncDependencies {
-  readonly local: LocalState
+  readonly local: WatchedHealth
   readonly target: SyncTarget
   readonly tokens: AgentEntryTokens
   readonly node: () => NodeData
@@ -162,9 +165,9 @@ export class Sync {
     return this.#denials.all.map(denial => describeDenial(denial, context))
   }
 
-  /** Returns the token that a check is synced with. */
-  tokenOf(checkId: string): string {
-    return this.#tokens.check(checkId)
+  /** Implements `PublishedStatus`. */
+  publishedStatus(service: ServiceDefinition | undefined): CheckStatus {
+    return this.#syncedFully ? this.#writer.published.statusOf(service) : 'critical'
   }
 
   /** Retries denied entries, if there are any. Resolves when the attempt is over. */

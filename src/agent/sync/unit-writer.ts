@@ -18,9 +18,9 @@ type Entry = Pick<DeniedSyncEntry, 'kind' | 'id'>
 
 /** The sync's access to the catalog. It treats a service and its checks as one unit. */
 export class UnitWriter {
+  readonly published = new PublishedChecks()
   readonly #deps: UnitWriterDeps
   readonly #causes: SyncCauses
-  readonly #published = new PublishedChecks()
   readonly #retained = new Set<string>()
 
   constructor(deps: UnitWriterDeps) {
@@ -38,7 +38,7 @@ export class UnitWriter {
     const { target, node, tokens } = this.#deps
     try {
       const remote = await target.read(node().node, tokens.agent)
-      this.#published.onRead(remote)
+      this.published.onRead(remote)
       return remote
     } catch (error) {
       if (!isUnknownToken(error)) throw error
@@ -77,7 +77,7 @@ export class UnitWriter {
     const { put, remove } = changes
     let denied: readonly DeniedSyncEntry[] = []
     await this.#causes.send<Entry>(async causes => {
-      const context = { target, tokens, causes, published: this.#published, wholeServices: this.#wholeServices }
+      const context = { target, tokens, causes, published: this.published, wholeServices: this.#wholeServices }
       const outcome = await writeInOrder(context, changes, withNode)
       for (const { id } of put.checks) this.#retained.delete(id)
       for (const id of remove.checks) this.#retained.delete(id)
@@ -102,7 +102,7 @@ export class UnitWriter {
     const unsynced = [...denials.all, ...this.retained].filter(({ kind }) => kind !== 'node')
     if (unsynced.length === 0) return
     const ownersOf = (id: string): readonly string[] =>
-      [local.checks().get(id), this.#published.get(id)].flatMap(check => check?.serviceId ?? [])
+      [local.checks().get(id), this.published.get(id)].flatMap(check => check?.serviceId ?? [])
     const units = new Set([...services, ...[...checks].flatMap(ownersOf)])
     for (let size = 0; size < units.size;) {
       size = units.size

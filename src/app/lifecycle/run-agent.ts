@@ -204,7 +204,7 @@ const bannerOf = ({ agent, nodeId, http, dns, cluster }: Daemon, { settings }: S
 /** Returns a declared service that has no critical check, or `consul`. */
 function exampleService(agent: Daemon['agent']): string {
   const healthy = [...agent.declared.services.values()].find(({ definition }) =>
-    agent.checksOfService(definition.id).every(({ status }) => status !== 'critical'),
+    agent.health.checksOfService(definition.id).every(({ status }) => status !== 'critical'),
   )
   return healthy?.definition.name ?? 'consul'
 }

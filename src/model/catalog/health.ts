@@ -4,11 +4,16 @@ export type CheckStatus = 'passing' | 'warning' | 'critical'
 export const isCheckStatus = (text: string): text is CheckStatus =>
   text === 'passing' || text === 'warning' || text === 'critical'
 
+export const worstStatus = (a: CheckStatus, b: CheckStatus): CheckStatus =>
+  a === 'critical' || b === 'passing' ? a : b
+
 /** ID of the liveness check that the cluster maintains for each member. Agents never register or remove it. */
 export const serfHealthCheckId = 'serfHealth'
 export const nodeMaintenanceCheckId = '_node_maintenance'
 /** Check ID prefix of a service's maintenance marker, followed by the service ID. */
 export const serviceMaintenancePrefix = '_service_maintenance:'
+/** Check ID prefix of the marker of a service that waits for a new check, followed by the service ID. */
+export const waitingMarkerPrefix = '_service_waiting:'
 
 export const isMaintenanceCheck = (id: string): boolean =>
   id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)

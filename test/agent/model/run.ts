@@ -141,6 +141,9 @@ class Run {
     if (!this.#agent.settings.autoReloadConfig) await this.#reload()
     // A container that was found late, or a service that was reaped, may have made a file valid or invalid.
     for (let i = 0; i < 10 && this.#agent.lastReload.removalsWait.length > 0; i++) await this.wait(1000)
+    // A check that has just been added reaches the catalog with its first result.
+    const isWaiting = () => this.#agent.unsuccessfulChecks().some(({ hasRun }) => !hasRun)
+    for (let i = 0; i < 10 && isWaiting(); i++) await this.wait(1000)
     this.#pending.push(this.#snapshot())
     this.#verify()
     verifySettled(this.#agent, this.#machine, this.#last, this.#entries)

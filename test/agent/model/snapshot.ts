@@ -26,11 +26,15 @@ export interface RunningCheck extends Check {
   readonly container: string | undefined
   readonly name: string
   readonly status: string
+  /** Not for TTL checks. */
+  readonly hasResult: boolean
 }
 
 /** What an agent shows at one moment, and what has happened since the previous snapshot. */
 export interface Snapshot {
   readonly at: number
+  /** Whether the agent has completed its first sync. */
+  readonly isReady: boolean
   readonly services: ReadonlyMap<string, RunningService>
   readonly checks: ReadonlyMap<string, RunningCheck>
   readonly declared: Declarations
@@ -57,15 +61,17 @@ export function takeSnapshot(agent: Agent, { clock, engine, probeEvents, reaped 
     source: origin.source.name,
     container: definition.container,
   }))
-  const checks = [...agent.checks().values()].map(({ definition, serviceId, origin, name, status }) => ({
+  const checks = [...agent.checks().values()].map(({ definition, serviceId, origin, name, status, output }) => ({
     ...(definition === undefined ? markerOf(serviceId) : readCheck(definition)),
     source: origin.source.name,
     container: definition?.container,
     name,
     status,
+    hasResult: output !== '',
   }))
   return {
     at: clock.monotonic(),
+    isReady: agent.readiness().ready,
     services: byId(services),
     checks: byId(checks),
     declared: declarationsOf(agent.declared),

@@ -1,5 +1,6 @@
 import { CheckStates } from '../../../src/agent/checks/check-states.js'
 import { noPersistence, type Persistence } from '../../../src/agent/index.js'
+import { HealthState } from '../../../src/agent/health-state.js'
 import { LocalState } from '../../../src/agent/local-state.js'
 import { Reconciler } from '../../../src/agent/reconcile/reconciler.js'
 import { restoreRecords } from '../../../src/agent/reconcile/record-store.js'
@@ -39,7 +40,8 @@ export function startReconciler(definitions: Definitions, options: Options = {})
   const runner = { start, stop: nothing } as unknown as CheckRunner
   let files = declarationsOf(definitions)
   const inputs = { records: restoreRecords(restored, clock), files: () => files, sources: () => [] }
-  const deps = { local, runner, states, persistence, clock, secrets, log }
+  const health = new HealthState(local, () => 'critical')
+  const deps = { local, health, runner, states, persistence, clock, secrets, log }
   const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing })
   reconciler.reconcile()
   states.discardPersisted()

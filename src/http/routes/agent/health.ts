@@ -87,7 +87,7 @@ function byName(deps: RouteDeps, request: ApiRequest): ApiResponse {
 /** Returns a service's aggregated health, from its own checks and the node checks, which apply to every service. */
 function health({ agent, settings }: RouteDeps, service: LocalService) {
   const { datacenter, nodeName } = settings()
-  const checks = [...agent.checksOfService(service.definition.id), ...agent.checksOfService('')]
+  const checks = [...agent.health.checksOfService(service.definition.id), ...agent.health.checksOfService('')]
   const status = statusOf(checks)
   return {
     status,

@@ -1,8 +1,9 @@
 // From the agent to the catalog: what the health query may return at each revision.
 import type { Instance } from '../../../../src/catalog/index.js'
+import { waitingMarkerPrefix } from '../../../../src/model/catalog/health.js'
 import { describe } from '../entries.js'
 import type { Servers } from '../servers.js'
-import { checksOf, type Snapshot } from '../snapshot.js'
+import { checksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 export const isServed = ({ checks }: Instance): boolean => checks.every(({ status }) => status !== 'critical')
@@ -13,7 +14,23 @@ export const failuresOf = (state: Snapshot, id: string): readonly string[] =>
     ? [...checksOf(state, id), ...checksOf(state, '')].filter(({ status }) => status === 'critical').map(describe)
     : ['its removal']
 
+/** Whether a file has added the check to a running agent, and it is critical only because it has not run. */
+const isUnproven = (check: RunningCheck, { start, isReady }: Snapshot): boolean =>
+  check.source === 'file'
+  && check.probe !== 'ttl'
+  && check.status === 'critical'
+  && !check.hasResult
+  && start === undefined
+  && isReady
+
 const unitOf = (state: Snapshot, id: string): string => JSON.stringify([state.services.get(id), checksOf(state, id)])
+
+/** Whether the agent runs this instance, and has no other reason not to serve it than checks that have not run. */
+const isOnlyUnproven = (state: Snapshot, { service }: Instance): boolean =>
+  describe(state.services.get(service.id)) === describe(service)
+  && [...checksOf(state, service.id), ...checksOf(state, '')].every(
+    check => check.status !== 'critical' || isUnproven(check, state),
+  )
 
 export class CatalogRules {
   /** The states of the agent from which a request in flight may have been made. */
@@ -67,7 +84,14 @@ export class CatalogRules {
     const failures = states.map(state => failuresOf(state, service.id))
     if (isServed(instance) && !(old && isServed(old)) && failures.every(({ length }) => length > 0))
       violated('served', `${describe(service)} is served despite ${failures.at(-1)?.join(' and ') ?? 'being outdated'}`)
-    const missing = states.map(state => checksOf(state, service.id).find(one => one.source !== 'api' && !has(one)))
+    if (old && isServed(old) && !isServed(instance) && this.#unsynced.every(state => isOnlyUnproven(state, instance)))
+      violated('interrupted', `${describe(service)} has left DNS, although none of its checks has failed`)
+    const mayWait = old !== undefined || has({ id: waitingMarkerPrefix + service.id })
+    const missing = states.map(state =>
+      checksOf(state, service.id).find(
+        one => one.source !== 'api' && !has(one) && !(mayWait && isUnproven(one, state)),
+      ),
+    )
     if (!isIntact && missing.every(check => check !== undefined))
       violated(
         'unit',
