@@ -173,6 +173,24 @@ tests:
   - interval: 1m
     input_series:
       - {
+          series: 'consul_health_advisory_status{job="muster", instance="a", node="n1", check="disk", status="critical"}',
+          values: '1x60',
+        }
+      - {
+          series: 'consul_health_advisory_status{job="muster", instance="a", node="n1", check="backup", status="passing"}',
+          values: '1x60',
+        }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: MusterAdvisoryCheckFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: muster, instance: a, node: n1, check: disk }
+            exp_annotations:
+              summary: 'the advisory check disk of n1 fails'
+              runbook: docs/troubleshooting.md#musteradvisorycheckfailing
+  - interval: 1m
+    input_series:
+      - {
           series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
           values: '0x60',
         }

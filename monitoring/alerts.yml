@@ -94,12 +94,19 @@ groups:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its DNS queries'
           runbook: docs/troubleshooting.md#musterdnsfailing
       - alert: MusterProblem
-        expr: sum by (job, instance, code) (consul_problems{code!~"config-warning|config-overridden"}) > 0
+        expr: sum by (job, instance, code) (consul_problems{code!~"config-warning|config-overridden|advisory-failing"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports the problem {{ $labels.code }}; run "muster doctor" there'
           runbook: docs/troubleshooting.md#musterproblem
+      - alert: MusterAdvisoryCheckFailing
+        expr: sum by (job, instance, node, check) (consul_health_advisory_status{status=~"warning|critical"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the advisory check {{ $labels.check }} of {{ $labels.node }} fails'
+          runbook: docs/troubleshooting.md#musteradvisorycheckfailing
       - alert: MusterServiceDown
         expr: max by (job, service_name) (consul_catalog_service_healthy_instances) == 0
         for: 1m

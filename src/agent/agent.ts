@@ -27,6 +27,7 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
+import { isAdvisory } from './api.js'
 import type { ReapedService } from './registrations.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { ReloadScope } from './sources/files/reload.js'
@@ -113,6 +114,13 @@ export class Agent implements AgentApi {
   }
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
+  }
+  /** Leaves out those that are critical only because they have not run yet. */
+  failingAdvisoryChecks(): readonly LocalCheck[] {
+    const { local } = this.#components
+    return [...local.checks().values()].filter(
+      check => isAdvisory(check) && check.status !== 'passing' && (check.type === 'ttl' || local.hasReported(check.id)),
+    )
   }
   aliasFailures(): readonly AliasFailure[] {
     return this.#components.aliases.failures()

@@ -60,6 +60,8 @@ export interface LocalCheck {
   readonly since?: number
 }
 
+export const isAdvisory = ({ definition }: Pick<LocalCheck, 'definition'>): boolean => definition?.advisory === true
+
 /** A status transition: its time in Unix milliseconds and the first line of the output. */
 export interface StatusChange {
   readonly status: CheckStatus

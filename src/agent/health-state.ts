@@ -1,7 +1,7 @@
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import { waitingMarkerPrefix, worstStatus, type CheckStatus } from '../model/catalog/health.js'
 import type { Cause } from '../model/changes.js'
-import type { HealthReads, LocalCheck, LocalService } from './api.js'
+import { isAdvisory, type HealthReads, type LocalCheck, type LocalService } from './api.js'
 import { waitingMarker } from './checks/waiting-marker.js'
 import type { LocalChange, LocalState } from './local-state.js'
 
@@ -24,9 +24,9 @@ interface Wait {
 /**
  * The local state as it decides about traffic: the catalog, DNS, aliases and `/v1/agent/health` read this.
  *
- * It lacks the *withheld* checks: those that a file has added to a serving instance or its node, until their first
- * result. Until then, the checks that they replace remain, and no instance that they cover may become healthier. An
- * instance that is not passing therefore gets a marker with the worst status that it has had since.
+ * It lacks the advisory checks. It also lacks the *withheld* checks: those that a file has added to a serving instance
+ * or its node, until their first result. Until then, the checks that they replace remain, and no instance that they
+ * cover may become healthier. An instance that is not passing therefore gets a marker with its worst status since.
  */
 export class HealthState implements WatchedHealth {
   readonly #local: LocalState
@@ -107,7 +107,7 @@ export class HealthState implements WatchedHealth {
     })
   }
 
-  readonly #counts = ({ id }: LocalCheck): boolean => !this.#withheld.has(id)
+  readonly #counts = (check: LocalCheck): boolean => !isAdvisory(check) && !this.#withheld.has(check.id)
 
   readonly #checks = {
     get: (id: string): LocalCheck | undefined => this.#running(id) ?? this.#temporary.get(id),
@@ -148,7 +148,12 @@ export class HealthState implements WatchedHealth {
   #changed(change: LocalChange): void {
     const { kind, id, op } = change
     const check = kind === 'check' ? this.#local.checks().get(id) : undefined
-    if (check !== undefined && !this.#counts(check)) return
+    if (check !== undefined && !this.#counts(check)) {
+      // An edit may have made a published check advisory.
+      if (op === 'put' && isAdvisory(check))
+        this.#notify({ kind, id, op: 'gone', token: check.definition?.token ?? '' })
+      return
+    }
     this.#notify(change)
     if (this.#waits.size === 0 || op === 'output') return
     if (kind === 'service') this.#updateMarkers(id)

@@ -15,6 +15,7 @@ export const problemSeverities = {
   'check-retained': 'warning',
   'checks-late': 'warning',
   'alias-unreadable': 'error',
+  'advisory-failing': 'warning',
   'registrations-unsaved': 'error',
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',

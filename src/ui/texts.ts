@@ -132,6 +132,7 @@ export const texts = {
     containerHint: 'To remove it, stop the container',
     fileHint: 'To remove it, remove it from the file',
     tags: 'Tags',
+    advisory: 'advisory: does not count towards health',
     tagCheck: (tag: string, isPresent: boolean) => `Tag ${tag}: ${isPresent ? 'present' : 'absent'}`,
     tagCheckDetail: (type: string) => `follows a check of type ${type}, which does not count towards health`,
     ports: 'Ports',

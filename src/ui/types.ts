@@ -33,6 +33,7 @@ export interface CheckJson {
   readonly Type: string
   readonly Interval: string
   readonly StatusSince?: string
+  readonly Advisory?: true
 }
 
 export interface Service {

@@ -19,6 +19,7 @@ export const ownEndpoints = [
   '/v1/agent/init',
   '/v1/agent/local-credential',
   '/v1/agent/overrides',
+  '/v1/agent/advisory-checks',
   '/v1/agent/problems',
   '/v1/agent/sources',
   '/v1/agent/sync',
@@ -47,7 +48,8 @@ export const endpointNotes = {
   '/v1/agent/service/deregister/*':
     "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; with `reject_api_overrides`, the status is then [409](reloading.md#overrides); `?node=` forwards the request to that node's agent",
   '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
-  '/v1/agent/checks': 'each entry also reports its source and the time of its last status change (`StatusSince`)',
+  '/v1/agent/checks':
+    'each entry also reports its source and the time of its last status change (`StatusSince`); an advisory check has `Advisory: true`, and does not count towards health',
   '/v1/agent/check/register': aliasPermissionNote,
   '/v1/agent/check/deregister/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/join/*': 'a single server with no configured role becomes a client agent of the cluster that it joins',

@@ -48,6 +48,7 @@ const notes = {
   'state.services': onServers,
   'health.node_status': asExporter,
   'health.service_status': asExporter,
+  'health.advisory_status': 'The other two status metrics leave out the advisory checks.',
   'health.omitted': 'Healthy ones are omitted first. See the [limits](limits.md).',
   'cluster.members': sameOnServers,
   'cluster.silent_members': `See [failure detection](failure-handling.md#failure-detection). ${onServers}`,

@@ -74,6 +74,7 @@ const checkShape: FieldChecks = {
   failuresBeforeCritical: isNumber,
   outputMaxSize: isNumber,
   deregisterCriticalServiceAfter: value => value === undefined || isNumber(value),
+  advisory: value => value === undefined || value === true,
   written: isObject,
 }
 

@@ -37,7 +37,7 @@ export function apply(
       })
   }
   const withheld = withhold(
-    checks.filter(one => startsUnproven(one, initial)),
+    checks.filter(one => startsUnproven(one, initial, local)),
     health,
   )
   for (const { id, serviceId, desired } of markers) {
@@ -50,8 +50,7 @@ export function apply(
       const isReplaced = desired === undefined || initial.has(id)
       if (isReplaced && local.removeCheck(id)) runner.stop(id)
       if (desired !== undefined) putCheck(desired, initial.get(id), deps)
-      const continues = !isReplaced && running?.definition.serviceId === desired.definition.serviceId
-      if (!continues && !withheld.has(id)) health.release(id)
+      if (!withheld.has(id) && (isReplaced || !coversSame(running?.definition, desired.definition))) health.release(id)
     })
   for (const difference of services)
     if (difference.desired === undefined)
@@ -59,6 +58,9 @@ export function apply(
         local.removeService(difference.id)
       })
 }
+
+const coversSame = (before: CheckDefinition | undefined, after: CheckDefinition): boolean =>
+  before?.serviceId === after.serviceId && before.advisory === after.advisory
 
 /** Withholds the checks whose service or node is serving. Returns their IDs. */
 function withhold(unproven: Differences['checks'], health: HealthState): ReadonlySet<string> {

@@ -73,7 +73,7 @@ function copyOf(check: CheckDefinition, container: string | undefined): CheckDef
 
 /** Returns a critical check that takes the place of one that can no longer run. */
 export const placeholderFor = (
-  { id, serviceId, outputMaxSize, container }: CheckDefinition,
+  { id, serviceId, outputMaxSize, advisory, container }: CheckDefinition,
   notes: string,
 ): CheckDefinition => ({
   id,
@@ -87,6 +87,7 @@ export const placeholderFor = (
   failuresBeforeWarning: 0,
   failuresBeforeCritical: 0,
   outputMaxSize,
+  ...(advisory !== undefined && { advisory }),
   ...(container !== undefined && { container }),
   written: {},
 })

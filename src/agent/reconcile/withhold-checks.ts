@@ -1,18 +1,26 @@
 import type { CheckDefinition } from '../../config/index.js'
 import type { InitialState } from '../checks/initial-states.js'
+import type { LocalState } from '../local-state.js'
 import { fileKind } from '../sources/files/kind.js'
 import type { Difference } from './compare.js'
 
 /**
- * Whether a change starts a check from a file that would be critical only because it has not run yet. A TTL check
- * cannot be made to run. Pure.
+ * Whether a change makes a check from a file decide about traffic, although the check would be critical only because
+ * it has not run yet. A TTL check cannot be made to run. Call it before the change is applied.
  * @param initial the initial states of the checks that start; see `initialStates`
  */
 export function startsUnproven(
-  { id, desired }: Difference<CheckDefinition>,
+  { id, running, desired }: Difference<CheckDefinition>,
   initial: ReadonlyMap<string, InitialState | undefined>,
+  local: Pick<LocalState, 'checks' | 'hasReported'>,
 ): boolean {
-  if (desired?.origin.source !== fileKind || desired.definition.kind.type === 'ttl' || !initial.has(id)) return false
-  const { status = desired.definition.status, reported = false } = initial.get(id) ?? {}
+  if (desired?.origin.source !== fileKind) return false
+  const { kind, advisory, status: declared } = desired.definition
+  if (kind.type === 'ttl' || advisory === true) return false
+  if (!initial.has(id))
+    return (
+      running?.definition.advisory === true && local.checks().get(id)?.status === 'critical' && !local.hasReported(id)
+    )
+  const { status = declared, reported = false } = initial.get(id) ?? {}
   return status === 'critical' && !reported
 }

@@ -1,5 +1,5 @@
 import os from 'node:os'
-import { statusReport, type AgentApi } from '../../agent/index.js'
+import { isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
 import type { Machine, Membership } from '../../cluster/index.js'
 import { machineInterfaces, type NamedAddress } from '../../config/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
@@ -74,9 +74,12 @@ async function addressTowardPeers(membership: Membership | undefined, self: stri
   return machineInterfaces().find(({ isDefault }) => isDefault === true)?.address
 }
 
-/** The only list that another agent may request is that of the overrides. */
+/** Another agent may request two lists, which have no `id`: the overrides and the advisory checks. */
 function servicesOf(agent: AgentApi, id: string): readonly string[] {
-  if (id === '') return agent.overrides().map(({ service }) => service)
+  if (id === '') {
+    const advisory = [...agent.checks().values()].filter(isAdvisory)
+    return [...agent.overrides().map(({ service }) => service), ...advisory.map(({ serviceName }) => serviceName)]
+  }
   const serviceIds = [id, agent.checks().get(id)?.serviceId ?? id]
   return serviceIds.flatMap(one => agent.services().get(one)?.definition.name ?? [])
 }

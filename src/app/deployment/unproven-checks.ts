@@ -1,4 +1,4 @@
-import { maintenanceCheckId, type LocalCheck } from '../../agent/index.js'
+import { isAdvisory, maintenanceCheckId, type LocalCheck } from '../../agent/index.js'
 import type { UnsuccessfulCheck } from '../../checks/index.js'
 import { maxDeploymentEntries, type UnprovenCheck } from '../../fleet/index.js'
 
@@ -15,7 +15,8 @@ export function unprovenChecks(
   const byService = new Map<string, UnprovenCheck>()
   for (const { id, changedAt, hasRun, hasPassed } of unsuccessful) {
     const check = checks.get(id)
-    if (check?.origin.source.isDeclarative !== true || byService.get(check.serviceName)?.hasRun === true) continue
+    if (check?.origin.source.isDeclarative !== true || isAdvisory(check)) continue
+    if (byService.get(check.serviceName)?.hasRun === true) continue
     const isDrained = [undefined, check.serviceId].some(serviceId => checks.has(maintenanceCheckId(serviceId)))
     if (!hasRun || (changedAt > since && !(hasPassed && isDrained)))
       byService.set(check.serviceName, { id, service: check.serviceName, hasRun })

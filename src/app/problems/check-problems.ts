@@ -1,7 +1,8 @@
-import type { Agent, LocalCheck } from '../../agent/index.js'
+import { summarizeOutput, type Agent, type LocalCheck } from '../../agent/index.js'
 import type { CheckRunner } from '../../checks/index.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { ProblemSource } from './problem-list.js'
 
@@ -26,7 +27,7 @@ export const lateCheckProblems =
 /** Of each kind of problem. */
 const maxListedChecks = 50
 
-interface CheckProblem extends Pick<Problem, 'cause' | 'remedy'> {
+interface CheckProblem extends Pick<Problem, 'cause' | 'remedy' | 'since'> {
   readonly check: LocalCheck
 }
 
@@ -41,14 +42,26 @@ const problemsOfChecks =
     return list()
       .filter(({ check }) => authorizer.allows(permissionFor(check).resource, 'read', permissionFor(check).name))
       .slice(0, maxListedChecks)
-      .map(({ check, cause, remedy }) => ({
+      .map(({ check, ...details }) => ({
         code,
         subject: `check ${JSON.stringify(check.id)}`,
-        cause,
-        remedy,
+        ...details,
         visibility: () => ({ requires: [permissionFor(check)] }),
       }))
   }
+
+export const advisoryProblems = (agent: Pick<Agent, 'failingAdvisoryChecks' | 'settings'>): ProblemSource =>
+  problemsOfChecks('advisory-failing', agent.settings.nodeName, () =>
+    agent.failingAdvisoryChecks().map(check => {
+      const output = summarizeOutput(withoutRequestSecrets(check.output))
+      return {
+        check,
+        since: check.since,
+        cause: `the advisory check ${JSON.stringify(check.id)} is ${check.status}${output === '' ? '' : `: ${output}`}`,
+        remedy: 'fix what the check tests; "muster checks -detailed" on this agent has its full output',
+      }
+    }),
+  )
 
 export const aliasProblems = (agent: Pick<Agent, 'checks' | 'aliasFailures' | 'settings'>): ProblemSource =>
   problemsOfChecks('alias-unreadable', agent.settings.nodeName, () =>

@@ -11,7 +11,7 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { addressFamilyProblems } from './address-problems.js'
 import { certificateProblems } from './certificate-problems.js'
-import { aliasProblems, lateCheckProblems, retainedCheckProblems } from './check-problems.js'
+import { advisoryProblems, aliasProblems, lateCheckProblems, retainedCheckProblems } from './check-problems.js'
 import { configProblems, overrideProblems } from './config-problems.js'
 import { diskProblems } from './disk-problems.js'
 import { dnsProblems } from './dns-problems.js'
@@ -54,6 +54,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     syncLagProblems(agent),
     retainedCheckProblems(agent),
     aliasProblems(agent),
+    advisoryProblems(agent),
     lateCheckProblems(deps.runners, settings.nodeName),
     unsavedProblems(deps.config.persistence, settings.dataDir),
     diskProblems(settings.dataDir),

@@ -54,6 +54,14 @@ export const runKeys: CheckKeys = {
     api: ['TLSSkipVerify', 'tls_skip_verify'],
   },
   tlsskipverify: { value: 'flag', description: 'Alias of `tls_skip_verify`.', aliasOf: 'tls_skip_verify' },
+  advisory: {
+    value: 'flag',
+    description:
+      'Report a failure as a warning of the agent, and never remove an instance. The check is not in the catalog.',
+    default: false,
+    api: ['Advisory'],
+    inCatalog: false,
+  },
   output_max_size: {
     value: 'count',
     description: 'Maximum bytes of output to store. The lower of this and `check_output_max_size` applies.',

@@ -24,6 +24,8 @@ export interface CheckDefinition {
   readonly outputMaxSize: number
   /** In milliseconds; undefined means never. */
   readonly deregisterCriticalServiceAfter?: number
+  /** Set for a check that does not decide about traffic. */
+  readonly advisory?: true
   /** The ID of the container that declares the check. Such a check runs with lower limits. */
   readonly container?: string
   /** The definition as written, with CamelCase keys and Go duration strings, for API responses. */

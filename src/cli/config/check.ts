@@ -34,6 +34,7 @@ interface CheckRunRow {
   readonly ServiceID: string
   /** Set for a check in `tags_from_checks`. */
   readonly Tag?: string
+  readonly Advisory?: true
   readonly Type: string
   readonly Origin: string
   readonly Status: (typeof statuses)[number] | 'skipped'
@@ -45,7 +46,7 @@ interface CheckRunRow {
 export const command: CliCommand = {
   usage: 'check [options] PATH...',
   description:
-    'Runs the checks in configuration files or directories once, without an agent, and prints the status, time and reason of each. Script checks run too, as the current user. TTL and alias checks are skipped, and the checks in tags_from_checks do not affect the exit code.',
+    'Runs the checks in configuration files or directories once, without an agent, and prints the status, time and reason of each. Script checks run too, as the current user. TTL and alias checks are skipped, and advisory checks and the checks in tags_from_checks do not affect the exit code.',
   exits: [
     [0, 'all checks pass'],
     [1, 'the worst status is warning, or the command line is wrong'],
@@ -92,6 +93,7 @@ export const command: CliCommand = {
           Name: secrets.mask(check.name),
           ServiceID: secrets.mask(check.serviceId),
           ...(tag !== undefined && { Tag: tag }),
+          ...(check.advisory === true && { Advisory: true }),
           Type: check.kind.type,
           Origin: fileAndLine(origin),
           Status: result?.status ?? 'skipped',
@@ -105,10 +107,12 @@ export const command: CliCommand = {
     else print(results, io)
     return Math.max(
       0,
-      statuses.findLastIndex(status => results.some(one => one.Tag === undefined && one.Status === status)),
+      statuses.findLastIndex(status => results.some(one => isCounted(one) && one.Status === status)),
     )
   },
 }
+
+const isCounted = ({ Tag, Advisory }: CheckRunRow): boolean => Tag === undefined && Advisory !== true
 
 function checksIn({ services, checks }: Declared): readonly { check: CheckDefinition; origin: Origin; tag?: string }[] {
   return [
@@ -125,22 +129,25 @@ function print(results: readonly CheckRunRow[], io: Io): void {
     io.err('The files declare no checks.\n')
     return
   }
-  const rows = results.map(({ Status, ServiceID, CheckID, Tag, Took, Output }) => {
+  const rows = results.map(({ Status, ServiceID, CheckID, Tag, Advisory, Took, Output }) => {
     const reason = withoutRequestSecrets(Output).replace(/\s+/g, ' ').trim()
     return [
       Status,
       ServiceID || '-',
-      Tag === undefined ? CheckID : `tag ${Tag}`,
+      Tag === undefined ? `${CheckID}${Advisory === true ? ' (advisory)' : ''}` : `tag ${Tag}`,
       Status === 'skipped' ? '-' : formatDuration(milliseconds(Took)),
       reason.length > maxReasonLength ? `${reason.slice(0, maxReasonLength)}…` : reason || '-',
     ]
   })
   io.out(table([['Status', 'Service', 'Check', 'Time', 'Reason'], ...rows], statusLayout(io, 0)))
-  const counted = results.filter(({ Tag }) => Tag === undefined)
+  const counted = results.filter(isCounted)
   const totals = [...statuses, 'skipped'].flatMap(status => {
     const total = counted.filter(({ Status }) => Status === status).length
     return total === 0 ? [] : `${total} ${status}`
   })
-  const tags = results.length - counted.length
-  io.out(`${[...totals, ...(tags === 0 ? [] : [`${count(tags, 'tag check')} not counted`])].join(', ')}\n`)
+  const others = Object.entries({
+    'tag check': results.filter(({ Tag }) => Tag !== undefined).length,
+    'advisory check': results.filter(({ Advisory }) => Advisory === true).length,
+  }).flatMap(([noun, total]) => (total === 0 ? [] : `${count(total, noun)} not counted`))
+  io.out(`${[...totals, ...others].join(', ')}\n`)
 }

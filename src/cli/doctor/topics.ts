@@ -7,6 +7,7 @@ const topics: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'acl': 'acl',
     'address': 'address',
+    'advisory': 'checks',
     'alias': 'checks',
     'catalog': 'catalog',
     'certificate': 'certificates',

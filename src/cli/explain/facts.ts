@@ -234,7 +234,8 @@ async function describeInstances(
     sameName(node, self ?? '') ? localServices.find(({ ID }) => ID === id) : undefined
   const denialOf = (id: string) =>
     denials.find(({ Kind, ID }) => (Kind === 'check' ? checks[ID]?.ServiceID : Kind === 'service' && ID) === id)
-  const checksOf = (id: string) => localChecks.filter(({ ServiceID }) => ServiceID === '' || ServiceID === id)
+  const checksOf = (id: string) =>
+    localChecks.filter(({ ServiceID, Advisory }) => Advisory !== true && [id, ''].includes(ServiceID))
   const pending = byKey(Instances)
   let lookups = 0
   const listed = await mapConcurrently(health, concurrency, async (row): Promise<InstanceFacts> => {

@@ -13,6 +13,8 @@ export interface CheckRow {
   readonly ServiceName: string
   /** Time of the last status change. Omitted if unknown. */
   readonly StatusSince?: string
+  /** Only an agent has such a check, and it does not count towards health. */
+  readonly Advisory?: true
 }
 
 export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)

@@ -16,7 +16,7 @@ const statusColumn = 3
 export const command: CliCommand = {
   usage: 'checks [options]',
   description:
-    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output. Without a token, it adds the checks of this agent if ACLs hide them in the catalog or no server responds.',
+    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output. Unless you name a datacenter, it adds the advisory checks of this agent, which are not in the catalog. Without a token, it adds all checks of this agent if ACLs hide them in the catalog or no server responds.',
   examples: [
     ['muster checks', 'all checks'],
     ['muster checks -state=critical', 'only critical checks'],
@@ -55,7 +55,7 @@ export const command: CliCommand = {
     const { body: listed, hidden } = await getList<readonly CheckRow[]>(client, `/v1/health/state/${state}`, {
       filter,
     }).catch(async (error: unknown) => {
-      const own = isServerError(error) ? await ownChecks(client, state, filter) : []
+      const own = isServerError(error) && !client.hasToken ? await ownChecks(client, state, filter) : []
       if (own.length > 0) {
         print(own)
         io.err('Only the checks of this agent are shown.\n')
@@ -63,11 +63,13 @@ export const command: CliCommand = {
       throw error
     })
     const keys = new Set(listed.map(sortKey))
-    const own = hidden === undefined ? [] : await ownChecks(client, state, filter)
-    const added = own.filter(check => !keys.has(sortKey(check)))
-    print([...listed, ...added])
+    const own = client.datacenter === '' ? await ownChecks(client, state, filter) : []
+    const advisory = own.filter(({ Advisory }) => Advisory === true)
+    const isAdded = (check: CheckRow): boolean => check.Advisory !== true && !keys.has(sortKey(check))
+    const added = hidden === undefined || client.hasToken ? [] : own.filter(isAdded)
+    print([...listed, ...added, ...advisory])
     if (added.length > 0) io.err(`The checks of other nodes may be missing: ${hidden}\n`)
-    else if (listed.length === 0)
+    else if (listed.length === 0 && (advisory.length === 0 || hidden !== undefined))
       reportEmpty(io, hidden, !json && (state === 'any' ? 'There are no checks.' : `No check is ${state}.`))
     return 0
   },
@@ -76,20 +78,21 @@ export const command: CliCommand = {
 const isServerError = (error: unknown): boolean =>
   error instanceof MusterError && error.code === 'CLI_ANSWER' && (error.status ?? 0) >= 500
 
-/** The checks that the local credential shows, even without servers. None if a token is used instead. */
+/** The checks of this agent. The local credential shows them even without servers. */
 async function ownChecks(client: ApiClient, state: string, filter: string | undefined): Promise<readonly CheckRow[]> {
-  if (client.hasToken) return []
   const { status, body } = await client.request('GET', '/v1/agent/checks', { filter })
   const checks = status === 200 ? Object.values(JSON.parse(body) as Record<string, CheckRow>) : []
   return checks.filter(({ Status }) => state === 'any' || Status === state)
 }
+
+const advisoryNote = ({ Advisory }: CheckRow): string => (Advisory === true ? ' (advisory)' : '')
 
 const standard = (checks: readonly CheckRow[], now: number): string[][] => [
   ['Node', 'Service', 'Check', 'Status', 'Since', 'Output'],
   ...checks.map(check => [
     check.Node,
     check.ServiceID || '-',
-    check.Name || check.CheckID,
+    (check.Name || check.CheckID) + advisoryNote(check),
     check.Status,
     age(check.StatusSince, now),
     firstLine(checkText(check)) || '-',
@@ -108,7 +111,7 @@ function detailed(check: CheckRow, now: number, width: number | undefined): stri
     [
       ['Node:', check.Node],
       ['Service:', check.ServiceID || '-'],
-      ['Check:', `${check.Name} (${check.CheckID})`],
+      ['Check:', `${check.Name} (${check.CheckID})${advisoryNote(check)}`],
       ['Status:', check.Status],
       ['Since:', since],
       ...lines.map((line, i) => [i === 0 ? 'Output:' : '', line]),

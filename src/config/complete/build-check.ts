@@ -51,7 +51,8 @@ export function buildCheck(
     failures_before_critical: critical = 0,
     failures_before_warning: warning = 0,
   } = written
-  const deregister = durationOf(written.deregister_critical_service_after) ?? 0
+  const isAdvisory = written.advisory === true
+  const deregister = isAdvisory ? 0 : (durationOf(written.deregister_critical_service_after) ?? 0)
   return {
     id: identity.id,
     name: identity.name,
@@ -65,6 +66,7 @@ export function buildCheck(
     failuresBeforeCritical: Math.max(critical, 0),
     outputMaxSize: size > 0 ? Math.min(size, limits.checkOutputMaxSize) : limits.checkOutputMaxSize,
     ...(deregister > 0 ? { deregisterCriticalServiceAfter: Math.max(deregister, minDeregister) } : {}),
+    ...(isAdvisory && { advisory: true }),
     written: { ...(identity.isTopLevel && defaultTimes), ...apiSpelling(written) },
   }
 }

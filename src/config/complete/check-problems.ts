@@ -103,6 +103,10 @@ function validateCommonFields(written: WrittenCheck, problems: ProblemCollector)
       `set "failures_before_critical" to ${warning} or more`,
     )
   }
+  validateDeregistration(written, problems)
+}
+
+function validateDeregistration(written: WrittenCheck, problems: ProblemCollector): void {
   const after = validateDuration(written, 'deregister_critical_service_after', problems)
   if (after === undefined) return
   const text = formatDuration(milliseconds(after))
@@ -111,6 +115,13 @@ function validateCommonFields(written: WrittenCheck, problems: ProblemCollector)
       ['deregister_critical_service_after'],
       'bad-duration',
       `deregister_critical_service_after is ${text}, it cannot be negative`,
+    )
+  else if (after > 0 && written.advisory === true)
+    problems.warning(
+      ['deregister_critical_service_after'],
+      'no-effect',
+      'deregister_critical_service_after has no effect on an advisory check',
+      'remove it',
     )
   else if (after > 0 && after < minDeregister) {
     problems.warning(

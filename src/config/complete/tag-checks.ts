@@ -62,6 +62,13 @@ function validateUse(check: WrittenCheck, kind: KindName, problems: ProblemColle
     problems.error([], 'bad-value', `a tag cannot follow a check of type ${kind}`, 'use a check that has an interval')
   if (!['', 'critical'].includes(check.status ?? ''))
     problems.error(['status'], 'bad-status', 'a tag is absent until its check has passed', 'remove status')
+  if (check.advisory === true)
+    problems.error(
+      ['advisory'],
+      'bad-value',
+      'the check of a tag cannot be advisory: it decides about its tag',
+      'remove advisory',
+    )
   for (const key of healthKeys)
     if ((check[key] ?? '') !== '')
       problems.error([key], 'bad-value', `the check of a tag has no ${key}`, `remove ${key}`)

@@ -76,13 +76,20 @@ const noExpectation: BodyReader<undefined> = value => {
   return undefined
 }
 
-/** Consul ignores unknown fields here. `Expect` is the exception, since a check without it would pass too easily. */
+const notAdvisory: BodyReader<undefined> = value => {
+  if (!isZeroValue(value))
+    throw decodeFailed('a check in the catalog cannot be advisory', 'register it with PUT /v1/agent/check/register')
+  return undefined
+}
+
+/** Consul ignores unknown fields here. `Expect` and `Advisory` are the exceptions, since they change what a check does. */
 const definition = openObject({
   ...Object.fromEntries(
     apiKeys.filter(key => key.inCatalog).map(({ spellings: [name], value }) => [name, readers[value]]),
   ),
   SessionName: string,
   Expect: noExpectation,
+  Advisory: notAdvisory,
   IntervalDuration: duration,
   TimeoutDuration: duration,
   DeregisterCriticalServiceAfterDuration: duration,
@@ -97,6 +104,7 @@ export const check = object({
   ...readOnlyFields,
   StatusSince: string,
   Expect: anything,
+  Advisory: notAdvisory,
 })
 
 const registration = object({

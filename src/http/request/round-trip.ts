@@ -11,7 +11,18 @@ import type { SecretValues } from '../../lib/text/secret-values.js'
 const serviceState = ['Origin', 'OriginAccessor', 'Service', 'ContentHash', 'Datacenter']
 const checkState = ['Origin', 'StatusSince', 'Node', 'Output', 'ServiceName', 'ServiceTags', 'Type']
 /** The writable fields that a read of a check returns. None of them says what to check. */
-const checkFields = ['ID', 'CheckID', 'Name', 'Notes', 'Status', 'ServiceID', 'Interval', 'Timeout', 'Expect']
+const checkFields = [
+  'ID',
+  'CheckID',
+  'Name',
+  'Notes',
+  'Status',
+  'ServiceID',
+  'Interval',
+  'Timeout',
+  'Expect',
+  'Advisory',
+]
 /** Always empty in a read. */
 const catalogFields = ['ExposedPort', 'Definition', 'CreateIndex', 'ModifyIndex']
 

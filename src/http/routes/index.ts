@@ -11,6 +11,7 @@ import { agentInitRoutes } from './agent/init.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
 import { agentExportRoutes } from './agent/export.js'
+import { agentAdvisoryCheckRoutes } from './agent/advisory-checks.js'
 import { agentOverrideRoutes } from './agent/overrides.js'
 import { agentProblemRoutes } from './agent/problems.js'
 import { agentSelfRoutes } from './agent/self.js'
@@ -55,6 +56,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentProblemRoutes,
   agentSyncRoutes,
   agentOverrideRoutes,
+  agentAdvisoryCheckRoutes,
   agentExportRoutes,
   agentSourcesRoutes,
   agentDnsRoutes,

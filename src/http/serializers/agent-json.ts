@@ -1,4 +1,4 @@
-import { checkTimes, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
+import { checkTimes, isAdvisory, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
@@ -43,6 +43,7 @@ export const agentServiceJson = ({ definition, origin, tagStatuses }: LocalServi
 export const agentCheckJson = (check: LocalCheck, node: string, secrets: SecretValues) => ({
   ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
   ...(check.definition?.written.Expect !== undefined && { Expect: secrets.maskAll(check.definition.written.Expect) }),
+  ...(isAdvisory(check) && { Advisory: true }),
   Origin: originText(check.origin),
 })
 

@@ -1,5 +1,5 @@
 import type { Caller } from '../../model/acl/access.js'
-import type { AgentApi, LocalCheck } from '../../agent/index.js'
+import { isAdvisory, type AgentApi, type LocalCheck } from '../../agent/index.js'
 import type { CatalogReads } from '../../catalog/index.js'
 import { servicesByHealth } from '../../fleet/index.js'
 import type { RequestGauge } from '../../lib/telemetry/index.js'
@@ -56,7 +56,8 @@ export async function healthGauges(sources: HealthSources, caller: Caller): Prom
   ]
 }
 
-function checkGauges(node: string, checks: readonly LocalCheck[]): readonly RequestGauge[] {
+function checkGauges(node: string, all: readonly LocalCheck[]): readonly RequestGauge[] {
+  const checks = all.filter(check => !isAdvisory(check))
   const seriesOf = ({ id, status: current, type, serviceId, serviceName }: LocalCheck): RequestGauge['series'] =>
     ['passing', 'warning', 'critical', 'maintenance'].map(status => ({
       labels: {
@@ -79,6 +80,12 @@ function checkGauges(node: string, checks: readonly LocalCheck[]): readonly Requ
       help: '1 for the current status of a service check of this agent, 0 for the others',
       labelNames: ['check', 'node', 'service_id', 'service_name', 'status'],
       series: checks.filter(({ serviceId }) => serviceId !== '').flatMap(seriesOf),
+    },
+    {
+      name: 'health.advisory_status',
+      help: '1 for the current status of an advisory check of this agent, 0 for the others',
+      labelNames: ['check', 'node', 'service_id', 'service_name', 'status'],
+      series: all.filter(isAdvisory).flatMap(seriesOf),
     },
   ]
 }

@@ -1,5 +1,6 @@
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
+import { useLive } from '../live/live.js'
 import { stateOf, StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
 import { useData } from '../components/use-data.js'
@@ -29,6 +30,14 @@ export function Checks({
       ))}
     </ul>
   )
+}
+
+/** Lists the advisory checks of a service, or of the whole node. Only the node's agent has them. */
+export function AdvisoryChecks({ node, serviceId }: { readonly node: string; readonly serviceId?: string }) {
+  const live = useLive<readonly CheckJson[]>(withQuery('/v1/agent/advisory-checks', { node }))
+  const all = live.state === 'ready' ? live.data : []
+  const checks = all.filter(({ ServiceID }) => serviceId === undefined || ServiceID === serviceId)
+  return checks.length === 0 ? null : <Checks checks={checks} highlightedId="" />
 }
 
 /** Lists a service's `tags_from_checks`. They have no status mark, because an absent tag is not a failure. */
@@ -64,7 +73,7 @@ const bySeverity = (a: CheckJson, b: CheckJson): number =>
   || Number(a.CheckID === agentCheck) - Number(b.CheckID === agentCheck)
 
 function CheckDetails({
-  check: { Node, CheckID, Name, Status, Output, Type, Interval, Notes, StatusSince },
+  check: { Node, CheckID, Name, Status, Output, Type, Interval, Notes, StatusSince, Advisory },
 }: {
   readonly check: CheckJson
 }) {
@@ -77,6 +86,7 @@ function CheckDetails({
         <span class="faint">
           {Type} {!['', '0s'].includes(Interval) && words.every(Interval)}
         </span>
+        {Advisory === true && <span class="tag">{words.advisory}</span>}
         {StatusSince !== undefined && (
           <span class="since">
             <Ago at={StatusSince} />

@@ -7,7 +7,7 @@ import { stateOf, StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
-import { Checks, TagChecks } from './checks.js'
+import { AdvisoryChecks, Checks, TagChecks } from './checks.js'
 import { Overrides, removesService } from './overrides.js'
 import { useState } from 'preact/hooks'
 import { MaintenanceButton } from './maintenance.js'
@@ -97,6 +97,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
         checks={checks}
         highlightedId={selectedCheck.startsWith(`${Node.Node}/`) ? selectedCheck.slice(Node.Node.length + 1) : ''}
       />
+      {agentService.state === 'ready' && <AdvisoryChecks node={Node.Node} serviceId={Service.ID} />}
       {agentService.state === 'ready' && <TagChecks service={agentService.data} />}
       {agentService.state === 'ready' && <Actions service={agentService.data} node={Node.Node} checks={checks} />}
     </>

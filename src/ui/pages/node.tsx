@@ -7,7 +7,7 @@ import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
 import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
 import { Changes } from './changes.js'
-import { Checks } from './checks.js'
+import { AdvisoryChecks, Checks } from './checks.js'
 import { MaintenanceButton } from './maintenance.js'
 
 const { nodes: words } = texts
@@ -46,6 +46,7 @@ export function NodePage({ name }: { readonly name: string }) {
                   checks={checks.filter(({ ServiceID }) => ServiceID === '')}
                   highlightedId={queryParam('check')}
                 />
+                {datacenter.value === '' && hasLiveAgent(checks) && <AdvisoryChecks node={name} />}
               </div>
               {isOwn && <Maintenance checks={checks} />}
             </section>
@@ -71,6 +72,9 @@ export function NodePage({ name }: { readonly name: string }) {
     </>
   )
 }
+
+const hasLiveAgent = (checks: readonly CheckJson[]): boolean =>
+  checks.some(({ CheckID, Status }) => CheckID === 'serfHealth' && Status === 'passing')
 
 /** Applies only to this agent's node; other nodes are put into maintenance through their own agents. */
 function Maintenance({ checks }: { readonly checks: readonly CheckJson[] }) {

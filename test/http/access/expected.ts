@@ -79,6 +79,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
     { requires: { 'node:read n1': without(/ssd/) }, whenAllowed: shows(/ssd/) },
   ],
   'GET /v1/agent/overrides': [{ requires: 'anybody' }],
+  'GET /v1/agent/advisory-checks': [{ requires: 'anybody' }],
   'GET /v1/agent/export': [{ requires: may('agent:write n1', 'service:read *') }],
   'GET /v1/agent/sync': [{ requires: 'anybody' }],
   'GET /v1/agent/local-credential': [{ requires: 'nothing' }],

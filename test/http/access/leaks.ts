@@ -33,6 +33,9 @@ const deniedSyncs = '/v1/agent/sync'
 /** Empty here, since tenants have no files; test/e2e/overrides.test.ts checks what it shows to whom. */
 const overrides = '/v1/agent/overrides'
 
+/** Empty here; test/clusters/advisory-checks.test.ts checks what it shows to whom. */
+const advisoryChecks = '/v1/agent/advisory-checks'
+
 /** Requires a name as a parameter; test/cli/explain-verdicts.test.ts checks what it shows to whom. */
 const dnsVerdict = '/v1/agent/dns/verdict'
 
@@ -128,7 +131,7 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
     // Counts hold no names to recognise.
     if (
       !isFiltered
-      || [deniedSyncs, overrides, dnsVerdict, mirror, ...declared].includes(path)
+      || [deniedSyncs, overrides, advisoryChecks, dnsVerdict, mirror, ...declared].includes(path)
       || ofOthers.includes(path)
       || path.endsWith('/counts')
     )

@@ -59,9 +59,20 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   }
   await page.getByRole('cell', { name: version, exact: true }).first().waitFor()
   await page.getByRole('link', { name: 'mail', exact: true }).waitFor()
+  await page.getByRole('link', { name: /the advisory check "certificate" fails/ }).dispatchEvent('click')
+  await page.getByText('advisory: does not count towards health').waitFor()
+  await page.getByText('dial tcp 127.0.0.1:1: connect: connection refused').first().waitFor()
+  await screenshot(page, 'advisory')
   await client.stop('SIGKILL')
   await go('#/services/shop')
-  for (const shown of ['metrics 9090', 'Priority', 'eu eu-1', 'as expected (body)', 'Tag primary: absent'])
+  for (const shown of [
+    'Backup age',
+    'metrics 9090',
+    'Priority',
+    'eu eu-1',
+    'as expected (body)',
+    'Tag primary: absent',
+  ])
     await page.getByText(shown).first().waitFor()
   for (const [name, hash, shown] of pages) {
     await go(hash)
@@ -133,6 +144,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
       name: "shop", tags: ["v2", "public"], priority: 2, locality: { region: "eu", zone: "eu-1" },
       ports: [{ name: "http", port: 8080, default: true }, { name: "metrics", port: 9090 }],
       check: { http: "http://127.0.0.1:${web.port}/", interval: "10s", expect: { body: "ok" } },
+      checks: [{ id: "backup", name: "Backup age", ttl: "25h", status: "passing", advisory: true }],
       tags_from_checks: { primary: { tcp: "127.0.0.1:1", interval: "10s" } },
     },
     { name: "cart", port: 8081, check: { http: "http://127.0.0.1:1/health", interval: "10s" } },
@@ -147,6 +159,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
   })
   const client = await startAgent(t, {
     flags: ['-node=mail', '-server=false', `-bind=${await loopbackAddress()}`, `-retry-join=${address}`],
+    conf: { 'tls.json': { check: { name: 'certificate', tls: '127.0.0.1:1', interval: '1h', advisory: true } } },
   })
   writeConf(
     path.join(agent.conf, 'search.json'),

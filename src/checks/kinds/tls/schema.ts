@@ -22,7 +22,7 @@ const defaultCriticalDays = 7
 export const tls: KindOf<TlsCheckOptions> = {
   name: 'tls',
   targets: ['tls'],
-  example: { tls: 'shop.example.com:443', interval: '1h' },
+  example: { tls: 'shop.example.com:443', interval: '1h', advisory: true },
   keys: {
     tls: {
       value: 'text',

@@ -116,6 +116,10 @@ class NodeContents {
     // The leader removes a node that has this check but no agent.
     if (check.id === serfHealthCheckId)
       this.#problems.error(path, 'needs-agent', `the check id "${check.id}" is reserved for agents`, 'use another "id"')
+    if (check.advisory === true) {
+      const hint = 'move the check to the top level of the file, so that the server runs it as a check of its own'
+      this.#problems.error([...path, 'advisory'], 'needs-agent', 'a check of an external node cannot be advisory', hint)
+    }
     if (startsProgram(check.kind.type)) this.scriptPaths.push(path)
     this.checks.set(check.id, { ...check, token: '' })
   }
