@@ -142,7 +142,13 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     local.setStatus(id, status, output)
     health.release(id)
   })
-  const tagChecks = new TagChecks({ local, createRunner, bootId: deps.bootId, log: deps.log.child('checks') })
+  const tagChecks = new TagChecks({
+    local,
+    createRunner,
+    nodeAddress: settings.advertiseAddr,
+    bootId: deps.bootId,
+    log: deps.log.child('checks'),
+  })
   const states = createCheckStates(deps, { local, runner, restored })
   const reconciling = createReconciling(deps, { local, health, runner, states, restored }, events)
   const { reloader, registrations } = reconciling
@@ -167,6 +173,7 @@ function createReconciling(
   const settings = (): Settings => reloader.settings
   const reconciler: Reconciler = new Reconciler({
     records: restoreRecords(restored, clock),
+    nodeAddress: deps.settings.advertiseAddr,
     files: () => reloader.load.declared,
     sources: () => sources,
     onReconciled: serviceIds => {

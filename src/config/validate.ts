@@ -37,7 +37,7 @@ export interface Validation {
 /** `validate` runs no checks, so it uses the default output limit. */
 const limits = { checkOutputMaxSize: 4096 }
 
-export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> {
+export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandFrom' | 'interfaces'> {
   /** Accept script checks regardless of the settings. */
   readonly allowScripts?: boolean
 }

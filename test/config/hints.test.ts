@@ -44,20 +44,8 @@ const expecting =
 
 /** The key, a wrong value, and the value that its author meant or that the hint gives as an example. */
 const values: readonly (readonly [string | Build, unknown, unknown])[] = [
-  ['service.check.http', '/health', 'http://127.0.0.1:8080/health'],
-  ['service.check.http', '/find?q="a"', 'http://127.0.0.1:8080/find?q="a"'],
-  [inService({ address: '2001:db8::1', port: 80 }), '/', 'http://[2001:db8::1]:80/'],
-  [inService({ ports: [{ name: 'a', port: 443, default: true }] }), '/up', 'https://127.0.0.1:443/up'],
-  [
-    http => ({ service: { name: 'web', port: 80, tags_from_checks: { a: httpCheck(http) } } }),
-    '/a',
-    'http://127.0.0.1:80/a',
-  ],
-  [
-    http => ({ nodes: [{ name: 'db', address: 'db.example', ...inService({ port: 80 })(http) }] }),
-    '/a',
-    'http://db.example:80/a',
-  ],
+  [inService({ port: 80 }), '//web.example/a', 'http://web.example/a'],
+  ['service.check.tcp', 5432, '127.0.0.1:5432'],
   ['check.http', 'localhost:8080/health', 'http://localhost:8080/health'],
   ['check.http', '//web.example/health', 'http://web.example/health'],
   ['check.http', '[::1]:8080', 'http://[::1]:8080'],

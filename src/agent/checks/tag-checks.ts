@@ -1,4 +1,6 @@
 import type { CheckReports, CheckRunner } from '../../checks/index.js'
+import { followService } from '../../checks/schema/index.js'
+import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { LocalState } from '../local-state.js'
@@ -9,12 +11,19 @@ import { summarizeOutput } from './status-log.js'
 interface TagChecksDependencies {
   readonly local: LocalState
   readonly createRunner: (report: CheckReports['report']) => CheckRunner
+  readonly nodeAddress: string
   readonly log: Logger
   readonly bootId?: string | undefined
 }
 
 /** IDs and tags may contain any character, so only JSON keeps the pair unambiguous. */
 const checkIdOf = (serviceId: string, tag: string): string => JSON.stringify([serviceId, tag])
+
+const checksOf = (service: ServiceDefinition, nodeAddress: string): readonly CheckDefinition[] =>
+  (service.tagChecks ?? []).map(({ tag, check }) => ({
+    ...followService(check, service, nodeAddress),
+    id: checkIdOf(service.id, tag),
+  }))
 
 /**
  * Runs the `tags_from_checks` of all local services. These checks have a runner of their own and are not synced, so no
@@ -76,10 +85,10 @@ export class TagChecks {
   }
 
   #update(serviceId: string): void {
-    const declared = this.#deps.local.registered(serviceId)?.tagChecks ?? []
-    if (declared.length === 0 && !this.#running.has(serviceId)) return
+    const service = this.#deps.local.registered(serviceId)
+    const checks = service === undefined ? [] : checksOf(service, this.#deps.nodeAddress)
+    if (checks.length === 0 && !this.#running.has(serviceId)) return
     const runner = (this.#runner ??= this.#deps.createRunner(this.#report))
-    const checks = declared.map(({ tag, check }) => ({ ...check, id: checkIdOf(serviceId, tag) }))
     const ids = checks.map(({ id }) => id)
     for (const id of this.#running.get(serviceId) ?? []) {
       if (ids.includes(id)) continue

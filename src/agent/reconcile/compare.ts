@@ -4,7 +4,7 @@ import { maintenanceCheckId } from '../checks/maintenance.js'
 import type { LocalState } from '../local-state.js'
 import type { Entry, EntryOrigin } from '../sources/source.js'
 import type { Marker } from './api-records.js'
-import { desiredState, type DesiredInputs, type DesiredService } from './desired-state.js'
+import { desiredState, type DesiredInputs, type DesiredService, type NodeInputs } from './desired-state.js'
 
 /** A service or check that does not run as desired. */
 export interface Difference<Definition> {
@@ -26,7 +26,7 @@ type Running = Pick<LocalState, 'services' | 'checks' | 'registered' | 'checkIds
  * the entries that were only read again or moved; see {@link isChange}.
  */
 export function compare(
-  inputs: DesiredInputs,
+  inputs: NodeInputs,
   local: Running,
   serviceIds: Iterable<string> = allServiceIds(inputs, local),
 ): Differences {

@@ -1,3 +1,4 @@
+import { followService } from '../../checks/schema/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { apiOrigin } from '../sources/api/kind.js'
 import type { Entry } from '../sources/source.js'
@@ -9,6 +10,11 @@ export interface DesiredInputs {
   /** The last good content of the files with their held removals, and the containers. */
   readonly declared: DeclaredIndex
   readonly records: ApiRecords
+}
+
+/** The same, with the address that DNS serves for a service that has none of its own. */
+export interface NodeInputs extends DesiredInputs {
+  readonly nodeAddress: string
 }
 
 /** A service with all its checks, or the checks of the node. */
@@ -24,7 +30,7 @@ const absent: DesiredService = { service: undefined, checks: [], marker: undefin
  * Returns what should run for a service ID, or for the node if the ID is ''. Pure. A service has the checks of all
  * sources, whichever source it comes from, and no check runs without its service.
  */
-export function desiredState(inputs: DesiredInputs, serviceId: string): DesiredService {
+export function desiredState(inputs: NodeInputs, serviceId: string): DesiredService {
   const { declared, records } = inputs
   const service = desiredService(inputs, serviceId)
   if (service === undefined && serviceId !== '') return absent
@@ -41,7 +47,27 @@ export function desiredState(inputs: DesiredInputs, serviceId: string): DesiredS
     marker ??= record.marker
     checks.push(...registeredCheck(inputs, record))
   }
-  return { service, checks, marker }
+  if (service === undefined) return { service, checks, marker }
+  return { service, checks: checks.map(check => located(check, service.definition, inputs.nodeAddress)), marker }
+}
+
+/** The comparison is fast only if an unchanged check is the same object. */
+const locatedChecks = new WeakMap<
+  CheckDefinition,
+  { readonly service: ServiceDefinition; readonly nodeAddress: string; readonly definition: CheckDefinition }
+>()
+
+function located(
+  check: Entry<CheckDefinition>,
+  service: ServiceDefinition,
+  nodeAddress: string,
+): Entry<CheckDefinition> {
+  const known = locatedChecks.get(check.definition)
+  if (known?.service === service && known.nodeAddress === nodeAddress) return { ...check, definition: known.definition }
+  const definition = followService(check.definition, service, nodeAddress)
+  if (definition === check.definition) return check
+  locatedChecks.set(check.definition, { service, nodeAddress, definition })
+  return { ...check, definition }
 }
 
 function desiredService({ declared, records }: DesiredInputs, id: string): Entry<ServiceDefinition> | undefined {

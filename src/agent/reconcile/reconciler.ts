@@ -7,13 +7,15 @@ import type { ApiRecords } from './api-records.js'
 import { apply, type ApplyDependencies } from './apply.js'
 import { compare, isChange, type Differences } from './compare.js'
 import { DeclaredIndex, noDeclarations } from './declared-index.js'
-import type { DesiredInputs } from './desired-state.js'
+import type { DesiredInputs, NodeInputs } from './desired-state.js'
 import { endOverrides } from './end-overrides.js'
 import { persistRecords, type RecordStoreDependencies } from './record-store.js'
 import { forgetContainer, retainChecks, type RetentionContext } from './retain-checks.js'
 
 export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDependencies {
   readonly records: ApiRecords
+  /** The agent restarts when it changes. */
+  readonly nodeAddress: string
   /** What the config files declare. They take precedence over the other sources. */
   readonly files: () => Declarations
   /** In order of precedence. */
@@ -33,8 +35,9 @@ const maxLoggedEntries = 20
  * it collects the inputs, compares `desiredState` of them with the local state, and applies the differences. Nothing
  * else adds a service or check to the local state, or removes one.
  */
-export class Reconciler implements DesiredInputs {
+export class Reconciler implements NodeInputs {
   readonly records: ApiRecords
+  readonly nodeAddress: string
   readonly #deps: ReconcilerDependencies
   #files = new DeclaredIndex(fileKind, noDeclarations)
   #declared = this.#files
@@ -42,6 +45,7 @@ export class Reconciler implements DesiredInputs {
   constructor(deps: ReconcilerDependencies) {
     this.#deps = deps
     this.records = deps.records
+    this.nodeAddress = deps.nodeAddress
   }
 
   get files(): DeclaredIndex {
@@ -84,7 +88,7 @@ export class Reconciler implements DesiredInputs {
   plan(files: Declarations): Differences {
     const context = { ...this.#context(), records: this.records.copy(), log: undefined }
     const { declared } = this.#collect(files, context, ({ source }) => source === fileKind)
-    return compare({ ...context, declared }, this.#deps.local)
+    return compare({ declared, records: context.records, nodeAddress: this.nodeAddress }, this.#deps.local)
   }
 
   /** Reconciles although nothing has changed. A difference is a bug, so it is logged. */

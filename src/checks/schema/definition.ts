@@ -26,6 +26,8 @@ export interface CheckDefinition {
   readonly deregisterCriticalServiceAfter?: number
   /** Set for a check that does not decide about traffic. */
   readonly advisory?: true
+  /** Set if `kind` has the address and port of the service in place of the relative target in `written`. */
+  readonly followsService?: true
   /** The ID of the container that declares the check. Such a check runs with lower limits. */
   readonly container?: string
   /** The definition as written, with CamelCase keys and Go duration strings, for API responses. */

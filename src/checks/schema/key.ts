@@ -1,9 +1,10 @@
 /**
- * The value type of a check key. `textsMap` is a map of string lists, `list` and `free` hold any values, and an
- * `object` has {@link CheckKey.fields}.
+ * The value type of a check key. A `target` is a string or `true`, `textsMap` is a map of string lists, `list` and
+ * `free` hold any values, and an `object` has {@link CheckKey.fields}.
  */
 export type CheckKeyType =
   | 'text'
+  | 'target'
   | 'flag'
   | 'count'
   | 'duration'

@@ -1,5 +1,4 @@
 import type { TypeCheck } from '../../lib/data/type-checks.js'
-import type { HostPort } from '../../lib/net/host-port.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckKeys } from './key.js'
 
@@ -44,11 +43,8 @@ export interface CheckKind {
   readonly variantOf?: string
   /** An additional condition for selecting this kind, where a target key alone is ambiguous. */
   readonly isSelected?: (isKeySet: IsKeySet) => boolean
-  /**
-   * Validates the kind-specific keys of a check in a file that specifies only this kind.
-   * @param service the address of the service that the check is written in, if it has a port
-   */
-  readonly validate?: (written: WrittenCheck, diagnostics: CheckDiagnostics, service?: HostPort) => void
+  /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
+  readonly validate?: (written: WrittenCheck, diagnostics: CheckDiagnostics) => void
   /** Reports a check that has no kind but sets a key of this one. Returns false if it sets none. */
   readonly validateIncomplete?: (written: WrittenCheck, diagnostics: CheckDiagnostics) => boolean
   /** Builds the options of a validated check, with defaults. */

@@ -9,6 +9,7 @@ const texts = { type: 'array', items: text }
 
 const valueSchemas: Readonly<Record<CheckKeyType, JsonSchema>> = {
   text,
+  target: { type: ['string', 'boolean'] },
   flag: { type: 'boolean' },
   count: { type: 'integer' },
   duration: { $ref: '#/$defs/duration' },

@@ -1,9 +1,13 @@
+import { isIP } from 'node:net'
 import path from 'node:path'
 import { checkProxies, runOnce } from '../../checks/index.js'
+import { followService } from '../../checks/schema/index.js'
 import {
+  allChecks,
   fileAndLine,
   expandEnvFlag,
   loadOnce,
+  machineInterfaces,
   report,
   type CheckDefinition,
   type Declared,
@@ -13,6 +17,7 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { flagValue, type FlagSpec } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { CliCommand } from '../command.js'
@@ -43,6 +48,13 @@ interface CheckRunRow {
   readonly Output: string
 }
 
+const advertiseFlag: FlagSpec = {
+  name: 'advertise',
+  type: 'string',
+  placeholder: 'ADDRESS',
+  help: "the node's address, for checks that follow their service (default: the one that an agent would choose with these files)",
+}
+
 export const command: CliCommand = {
   usage: 'check [options] PATH...',
   description:
@@ -57,7 +69,7 @@ export const command: CliCommand = {
     ['muster check -format=json ./conf', 'in CI, with the full output of each check'],
   ],
   interspersed: true,
-  flags: [formatFlag, expandEnvFlag],
+  flags: [formatFlag, expandEnvFlag, advertiseFlag],
   async run(flags, io) {
     const json = wantsJson(flags)
     if (flags.positional.length === 0)
@@ -65,10 +77,11 @@ export const command: CliCommand = {
         hint: '"muster checks" lists the checks of a running cluster',
       })
     const paths = flags.positional.map(one => (io.cwd === workingDirectory() ? one : path.resolve(io.cwd, one)))
-    const { settings, declared, diagnostics, files, secrets } = loadOnce(paths, {
-      ...expansionOf(flags, io),
-      allowScripts: true,
-    })
+    const advertised = flagValue(flags, 'advertise')
+    if (advertised !== undefined && isIP(advertised) === 0)
+      throw new MusterError('USAGE', `-advertise: "${advertised}" is not an IP address`)
+    const options = { ...expansionOf(flags, io), allowScripts: true }
+    const { settings, declared, diagnostics, files, secrets } = loadOnce(paths, options)
     if (diagnostics.length > 0)
       io.err(
         report('text', {
@@ -81,9 +94,16 @@ export const command: CliCommand = {
     const proxies = checkProxies(settings, io.env, secrets, message => {
       io.err(`Warning: ${message}\n`)
     })
+    let nodeAddress = advertised ?? settings.advertiseAddr
+    if (advertised === undefined && needsNodeAddress(declared)) {
+      // Only this load queries the interfaces, since the files may be those of another machine.
+      nodeAddress =
+        loadOnce(paths, { ...options, interfaces: machineInterfaces }).settings?.advertiseAddr ?? nodeAddress
+      io.err(`Assuming that DNS serves this node as ${nodeAddress}; pass -advertise if it has another address.\n`)
+    }
     const run = runOnce(settings.tls, { secrets, proxies }, io.interrupted)
     const results = await mapConcurrently(
-      checksIn(declared),
+      checksIn(declared, nodeAddress),
       concurrency,
       async ({ check, origin, tag }): Promise<CheckRunRow> => {
         const startedAt = performance.now()
@@ -114,11 +134,24 @@ export const command: CliCommand = {
 
 const isCounted = ({ Tag, Advisory }: CheckRunRow): boolean => Tag === undefined && Advisory !== true
 
-function checksIn({ services, checks }: Declared): readonly { check: CheckDefinition; origin: Origin; tag?: string }[] {
+const needsNodeAddress = ({ services }: Declared): boolean =>
+  [...services.values()].some(
+    ({ definition: service }) =>
+      service.address === '' && allChecks(service).some(check => followService(check, service, '') !== check),
+  )
+
+function checksIn(
+  { services, checks }: Declared,
+  nodeAddress: string,
+): readonly { check: CheckDefinition; origin: Origin; tag?: string }[] {
   return [
-    ...[...services.values()].flatMap(({ definition, origin }) => [
-      ...definition.checks.map(check => ({ check, origin })),
-      ...(definition.tagChecks ?? []).map(({ tag, check }) => ({ check, origin, tag })),
+    ...[...services.values()].flatMap(({ definition: service, origin }) => [
+      ...service.checks.map(check => ({ check: followService(check, service, nodeAddress), origin })),
+      ...(service.tagChecks ?? []).map(({ tag, check }) => ({
+        check: followService(check, service, nodeAddress),
+        origin,
+        tag,
+      })),
     ]),
     ...[...checks.values()].map(({ definition, origin }) => ({ check: definition, origin })),
   ]

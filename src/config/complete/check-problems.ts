@@ -1,14 +1,18 @@
 import {
+  atService,
   checkKinds,
   validateDuration,
   kindNamed,
   validateExpectations,
   kindsOf,
+  locateTargets,
   minInterval,
+  relativeKeyOf,
   type KindName,
 } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { urlHint } from '../../lib/http/url-hint.js'
 import type { HostPort } from '../../lib/net/host-port.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import type { WrittenCheck } from '../../generated/types.js'
@@ -21,6 +25,7 @@ const kindLabel = (kind: KindName): string => kindNamed(kind).targets.join(' or 
 /**
  * Validates a check in a config file and returns its kind if it has exactly one. Missing or contradictory settings are
  * errors. Consul instead starts with a check that can never run and only logs it.
+ * @param service where a relative target leads; undefined for a check that is not written inside a service
  */
 export function validateCheck(
   written: WrittenCheck,
@@ -40,11 +45,29 @@ export function validateCheck(
     )
   } else {
     validateTimes(written, kind, problems)
-    kindNamed(kind).validate?.(written, problems, service)
+    validateTarget(written, kind, problems, service)
   }
   validateCommonFields(written, problems)
   validateExpectations(written, problems)
   return kinds.length === 1 ? kind : undefined
+}
+
+function validateTarget(written: WrittenCheck, kind: KindName, problems: ProblemCollector, service?: HostPort): void {
+  const key = relativeKeyOf(written)
+  if (key === undefined) {
+    kindNamed(kind).validate?.(written, problems)
+    return
+  }
+  const subject = `${key}: ${JSON.stringify(written[key])}`
+  const whole = key === 'http' ? 'a whole URL' : 'the host and the port'
+  if (service === undefined) {
+    const message = `${subject} means the address of a service, but the check is not written inside a service`
+    const hint = key === 'http' ? urlHint(written.http ?? '') : `write ${whole}, or move the check into its service`
+    problems.error([key], 'relative-target', message, hint)
+  } else if (service.port === 0 && !String(written[key]).startsWith(':')) {
+    const message = `${subject} means the port of the service, but the service has no port`
+    problems.error([key], 'missing-port', message, `give the service a "port", or write ${whole}`)
+  } else kindNamed(kind).validate?.(locateTargets(written, atService(service)), problems)
 }
 
 function reportMissingKind(written: WrittenCheck, problems: ProblemCollector): void {

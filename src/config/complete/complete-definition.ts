@@ -1,5 +1,4 @@
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import type { HostPort } from '../../lib/net/host-port.js'
 import { lengthError, maxIdBytes } from '../../model/catalog/name-limits.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
@@ -22,19 +21,15 @@ const noChecks: readonly never[] = Object.freeze([])
  * Builds the definition of a service from a config file: fills in IDs, names and defaults, and validates everything in
  * one pass. Checks are numbered by position, with `checks` first. The input must already be schema-validated, with
  * canonical keys.
- * @param nodeAddress where checks reach a service that has no address of its own
  */
-export function completeService(
-  written: WrittenService,
-  limits: DefinitionLimits,
-  nodeAddress = '127.0.0.1',
-): Completed<ServiceDefinition> {
+export function completeService(written: WrittenService, limits: DefinitionLimits): Completed<ServiceDefinition> {
   const problems = new ProblemCollector()
   validateService(written, problems)
   const { checks: list = noChecks, check: single } = written
   const count = list.length + (single === undefined ? 0 : 1)
   const service = { id: serviceId(written), name: written.name, token: written.token ?? '' }
-  const address = addressOf(written, nodeAddress)
+  // Any valid host will do to validate a relative target.
+  const address = { host: 'localhost', port: portOf(written) }
   const firstById = count > 1 ? new Map<string, string>() : undefined
   const checks: CheckDefinition[] = []
   for (let position = 0; position < count; position++) {
@@ -61,10 +56,7 @@ export function completeService(
   return { definition, problems: problems.list }
 }
 
-function addressOf({ address, port = 0, ports }: WrittenService, nodeAddress: string): HostPort | undefined {
-  const main = ports?.find(one => one.default === true)?.port ?? port
-  return main > 0 ? { host: isNonEmpty(address) ? address : nodeAddress, port: main } : undefined
-}
+const portOf = ({ port = 0, ports }: WrittenService): number => ports?.find(one => one.default === true)?.port ?? port
 
 /** Builds the definition of a top-level check. */
 export function completeCheck(written: WrittenCheck, limits: DefinitionLimits): Completed<CheckDefinition> {

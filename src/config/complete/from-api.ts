@@ -2,6 +2,7 @@ import {
   kindNamed,
   kindsOf,
   apiKeys,
+  relativeKeyOf,
   validateExpectations,
   type ApiKey,
   type KindName,
@@ -39,6 +40,7 @@ import type { Shape } from '../../model/catalog/shape.js'
 
 const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, ValueReader<unknown>>> = {
   text: string,
+  target: (value, where) => value === true || string(value, where),
   flag: boolean,
   count: integer,
   duration,
@@ -131,6 +133,7 @@ export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = 
     ?? serviceOptionsError(optionFields.fromConfig(decoded), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
+  if (port === 0 && decoded.ports === undefined) written.forEach(rejectTrueTarget)
   for (const { status } of written)
     if (!isStatus(status)) throw invalidDefinition("Status for checks must 'passing', 'warning', 'critical'")
   const identity = { id: serviceId(decoded), name, token }
@@ -169,6 +172,7 @@ export function checkFromApi(body: unknown, limits: DefinitionLimits, token = ''
   if (!isNonEmpty(name)) throw invalidDefinition('Missing check name')
   if (!isStatus(status)) throw invalidDefinition('Bad check status', 'passing, warning and critical are allowed')
   const kind = kindOf(written)
+  if (!isNonEmpty(written.service_id)) rejectTrueTarget(written)
   const identity = {
     id: isNonEmpty(id) ? id : isNonEmpty(otherId) ? otherId : name,
     name,
@@ -194,6 +198,16 @@ function kindOf(written: WrittenCheck): KindName {
   const kind = kindsOf(written).find(one => one !== 'ttl' || ttl > 0)
   if (kind === undefined) throw invalidDefinition('Invalid check: TTL must be > 0 for TTL checks')
   return kind
+}
+
+/** For a check without a service's port. Consul accepts any string as a target, so only `true` can be rejected. */
+function rejectTrueTarget(written: WrittenCheck): void {
+  const key = relativeKeyOf(written)
+  if (key !== undefined && written[key] === true)
+    throw invalidDefinition(
+      'Invalid check: the target true requires a service with a port',
+      'send the host and the port',
+    )
 }
 
 /** Applies a validation of config files, for fields that Consul does not have. */

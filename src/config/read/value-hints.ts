@@ -34,6 +34,8 @@ export function typeHint(node: KeyNode, value: unknown, parent: Fields): string 
     if (item?.types.includes('string') !== true || node.kind !== 'list') return undefined
     return formOf(node) === 'args' ? argsHint(value, parent) : listHint(value)
   }
+  if (typeof value === 'number' && /^(?:hostPort|grpcTarget)$/.test(formOf(node) ?? '') && types.includes('boolean'))
+    return `write "127.0.0.1:${value}", or true for the address and port of the service`
   // The digits as written are gone: 1.10 has become 1.1, and in HCL 0660 has become 432.
   if (types.includes('string') && (typeof value === 'number' || typeof value === 'boolean'))
     return 'put the value in quotes'

@@ -22,8 +22,12 @@ import {
 } from '../kind.js'
 
 /** Identifies how a check runs. It is stored in place of the definition, which may contain secrets. */
-const versionOf = (node: string, { id, serviceId, written }: CheckDefinition): string =>
-  hashOf([node.toLowerCase(), id, serviceId, written]).toString(16).slice(0, 32)
+function versionOf(node: string, { id, serviceId, written, kind, followsService }: CheckDefinition): string {
+  const located = followsService === true ? [kind] : []
+  return hashOf([node.toLowerCase(), id, serviceId, written, ...located])
+    .toString(16)
+    .slice(0, 32)
+}
 
 /** Like an agent's check, it has no definition in the catalog. */
 const checkData = (node: string, { id, name, notes, status, serviceId, kind, written }: CheckDefinition): CheckData =>

@@ -60,6 +60,7 @@ export const service = object({
 
 const readers: Readonly<Record<CheckKeyType, BodyReader<unknown>>> = {
   text: string,
+  target: string,
   flag: boolean,
   count: integer,
   duration,

@@ -39,7 +39,12 @@ export function startReconciler(definitions: Definitions, options: Options = {})
   const start: CheckRunner['start'] = ({ id }, resume) => started.set(id, resume)
   const runner = { start, stop: nothing } as unknown as CheckRunner
   let files = declarationsOf(definitions)
-  const inputs = { records: restoreRecords(restored, clock), files: () => files, sources: () => [] }
+  const inputs = {
+    records: restoreRecords(restored, clock),
+    nodeAddress: '192.0.2.1',
+    files: () => files,
+    sources: () => [],
+  }
   const health = new HealthState(local, () => 'critical')
   const deps = { local, health, runner, states, persistence, clock, secrets, log }
   const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing })

@@ -1,32 +1,22 @@
-import { startsProgram } from '../../../checks/schema/index.js'
+import { locateTargets, startsProgram } from '../../../checks/schema/index.js'
 import type { CheckDefinition, ContainerHealth, ServiceDefinition, WrittenCheck } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { portOf, readHttpUrl } from '../../../lib/http/http-url.js'
-import { hostPort } from '../../../lib/net/host-port.js'
 import type { Container } from './container.js'
 import { isContainerTarget, type ContainerNetwork } from './endpoint.js'
 
 /** Returns where the agent reaches a port inside the container, or the service's port. */
 export type Locate = (inner: number | undefined, protocol?: string) => { readonly host: string; readonly port: number }
 
-const addressKeys = ['tcp', 'udp', 'grpc', 'h2ping', 'tls'] as const
-
 /** Completes targets without a host, such as `/health`, `:9090/ready` and `true`, which mean the container. */
 export function locateCheck(check: WrittenCheck, locate: Locate): WrittenCheck {
-  const located = (port: string | undefined, protocol: string): string => {
-    const found = locate(port === undefined ? undefined : Number(port), protocol)
-    if (found.port > 0) return hostPort(found.host, found.port)
+  const result = locateTargets(check, (port, protocol) => {
+    const found = locate(port, protocol)
+    if (found.port > 0) return found
     throw new MusterError('missing-port', 'the check needs a port, but the service has none', {
       hint: 'set muster.port',
     })
-  }
-  const result = { ...check }
-  const url = /^(?=.)(https?:\/\/)?(?::(\d+))?(\/.*)?$/.exec(check.http ?? '')
-  if (url !== null) result.http = `${url[1] ?? 'http://'}${located(url[2], 'tcp')}${url[3] ?? '/'}`
-  for (const key of addressKeys) {
-    const target = /^(?=.)(?:true|:(\d+))?(\/.*)?$/.exec(check[key] ?? '')
-    if (target !== null) result[key] = `${located(target[1], key === 'udp' ? key : 'tcp')}${target[2] ?? ''}`
-  }
+  })
   if (check.args !== undefined)
     result.args = check.args.map(arg =>
       arg.replace(/\$SERVICE_(IP|PORT)\b/g, (_all, part) => String(locate(undefined)[part === 'IP' ? 'host' : 'port'])),

@@ -69,7 +69,9 @@ export class Overrides {
     if (declared === undefined && files.checksOf(serviceId).length === 0) return []
     const records = new ApiRecords()
     if (declared === undefined && registered !== undefined) records.setService({ definition: registered })
-    const { services, checks } = compare({ declared: files, records }, local, [serviceId])
+    const { services, checks } = compare({ declared: files, records, nodeAddress: reconciler.nodeAddress }, local, [
+      serviceId,
+    ])
     const service = (declared ?? registered)?.name ?? ''
     const overrideOf = (kind: Override['kind'], { id, running, desired }: Difference<unknown>) => {
       const [at, action] = [desired?.origin.at, running === undefined ? 'deregistered' : 'replaced'] as const

@@ -17,7 +17,12 @@ export const grpc: KindOf<GrpcOptions> = {
   targets: ['grpc'],
   example: { grpc: '127.0.0.1:9000/orders', interval: '10s' },
   keys: {
-    grpc: { value: 'text', description: 'gRPC health check: `host:port` or `host:port/service`.', api: ['GRPC'] },
+    grpc: {
+      value: 'target',
+      description:
+        'gRPC health check: `host:port` or `host:port/service`. In a service, `true` means its address and port.',
+      api: ['GRPC'],
+    },
     grpc_use_tls: {
       value: 'flag',
       description: 'gRPC check with TLS.',
@@ -26,13 +31,14 @@ export const grpc: KindOf<GrpcOptions> = {
     },
   },
   polled: true,
-  validate({ grpc: target = '' }, diagnostics) {
+  validate(written, diagnostics) {
+    const target = String(written.grpc ?? '')
     const [address] = split(target)
     // The first slash of a URL is not the one before the service.
     validateAddress('grpc', /^\w+:\/\//.test(target) ? target : address, diagnostics)
   },
   options: written => {
-    const [address, service] = split(written.grpc ?? '')
+    const [address, service] = split(String(written.grpc ?? ''))
     return {
       type: 'grpc',
       address,

@@ -32,7 +32,8 @@ export const http: KindOf<HttpOptions> = {
   keys: {
     http: {
       value: 'text',
-      description: 'HTTP check: the URL. 2xx passes, 429 warns, others are critical.',
+      description:
+        'HTTP check: the URL. In a service, a path such as `/health` uses its address and port. 2xx passes, 429 warns, others are critical.',
       api: ['HTTP'],
     },
     header: { value: 'textsMap', description: 'Headers of the HTTP check.', default: {}, api: ['Header'] },
@@ -47,9 +48,9 @@ export const http: KindOf<HttpOptions> = {
     expect: expectKey,
   },
   polled: true,
-  validate({ http: url = '' }, diagnostics, service) {
+  validate({ http: url = '' }, diagnostics) {
     if (readHttpUrl(url) !== undefined) return
-    diagnostics.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, urlHint(url, service))
+    diagnostics.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, urlHint(url))
   },
   options: written => ({
     type: 'http',

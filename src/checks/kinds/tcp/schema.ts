@@ -14,16 +14,20 @@ export const tcp: KindOf<TcpOptions> = {
   targets: ['tcp'],
   example: { tcp: '127.0.0.1:5432', interval: '5s' },
   keys: {
-    tcp: { value: 'text', description: 'TCP check: `host:port` must accept a connection.', api: ['TCP'] },
+    tcp: {
+      value: 'target',
+      description: 'TCP check: `host:port` must accept a connection. In a service, `true` means its address and port.',
+      api: ['TCP'],
+    },
     tcp_use_tls: { value: 'flag', description: 'TCP check with TLS.', default: false, api: ['TCPUseTLS'] },
   },
   polled: true,
   validate(written, diagnostics) {
-    validateAddress('tcp', written.tcp ?? '', diagnostics)
+    validateAddress('tcp', String(written.tcp ?? ''), diagnostics)
   },
   options: written => ({
     type: 'tcp',
-    address: written.tcp ?? '',
+    address: String(written.tcp ?? ''),
     useTls: written.tcp_use_tls ?? false,
     ...pollTiming(written),
     ...tlsOptions(written),

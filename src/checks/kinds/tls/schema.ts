@@ -25,9 +25,9 @@ export const tls: KindOf<TlsCheckOptions> = {
   example: { tls: 'shop.example.com:443', interval: '1h', advisory: true },
   keys: {
     tls: {
-      value: 'text',
+      value: 'target',
       description:
-        'TLS certificate check: `host:port`. Warns and then turns critical as a certificate of the chain nears expiry. Critical if it is not trusted.',
+        'TLS certificate check: `host:port`. Warns and then turns critical as a certificate of the chain nears expiry. Critical if it is not trusted. In a service, `true` means its address and port.',
       api: ['TLS'],
     },
     tls_warning_days: {
@@ -49,7 +49,7 @@ export const tls: KindOf<TlsCheckOptions> = {
   },
   polled: true,
   validate(written, diagnostics) {
-    validateAddress('tls', written.tls ?? '', diagnostics)
+    validateAddress('tls', String(written.tls ?? ''), diagnostics)
     const { tls_warning_days: warning, tls_critical_days: critical = defaultCriticalDays } = written
     if (warning !== undefined && warning < critical) {
       diagnostics.error(
@@ -64,7 +64,7 @@ export const tls: KindOf<TlsCheckOptions> = {
     const criticalDays = Math.max(written.tls_critical_days ?? defaultCriticalDays, 0)
     return {
       type: 'tls',
-      address: written.tls ?? '',
+      address: String(written.tls ?? ''),
       warningDays: Math.max(written.tls_warning_days ?? defaultWarningDays, criticalDays),
       criticalDays,
       hasDefaultWarning: written.tls_warning_days === undefined,

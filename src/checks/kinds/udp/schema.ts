@@ -12,11 +12,18 @@ export const udp: KindOf<UdpOptions> = {
   name: 'udp',
   targets: ['udp'],
   example: { udp: '127.0.0.1:27015', interval: '10s' },
-  keys: { udp: { value: 'text', description: 'UDP check: `host:port` must not reject a datagram.', api: ['UDP'] } },
+  keys: {
+    udp: {
+      value: 'target',
+      description:
+        'UDP check: `host:port` must not reject a datagram. In a service, `true` means its address and port.',
+      api: ['UDP'],
+    },
+  },
   polled: true,
   validate(written, diagnostics) {
-    validateAddress('udp', written.udp ?? '', diagnostics)
+    validateAddress('udp', String(written.udp ?? ''), diagnostics)
   },
-  options: written => ({ type: 'udp', address: written.udp ?? '', ...pollTiming(written) }),
+  options: written => ({ type: 'udp', address: String(written.udp ?? ''), ...pollTiming(written) }),
   storedOptions: { address: isString, ...timingValidators },
 }

@@ -1,4 +1,4 @@
-import { startsProgram } from '../../../checks/schema/index.js'
+import { followService, startsProgram } from '../../../checks/schema/index.js'
 import type { WrittenCheck, WrittenNode, WrittenService } from '../../../generated/types.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
 import { declaredNodeId } from '../../../model/catalog/declared.js'
@@ -82,7 +82,7 @@ class NodeContents {
 
   addService(written: WrittenService, path: Path): void {
     const id = isNonEmpty(written.id) ? written.id : written.name
-    const service = this.#unwrap(completeService(written, this.#limits, this.#address), path)
+    const service = this.#unwrap(completeService(written, this.#limits), path)
     const checks = listedEntries(written).map(one => ({ item: one.item as WrittenCheck, path: [...path, ...one.path] }))
     for (const one of [{ item: written, path }, ...checks]) this.#warnOfAgentKeys(one.item, one.path)
     if (Object.keys(written.tags_from_checks ?? {}).length > 0) {
@@ -94,7 +94,7 @@ class NodeContents {
     else if (service !== undefined) {
       this.services.push(serviceFields.read({ ...service, node: this.#node, enableTagOverride: false }))
       service.checks.forEach((check, i) => {
-        this.#add(check, checks[i]?.path ?? path)
+        this.#add(followService(check, service, this.#address), checks[i]?.path ?? path)
       })
     }
     this.#serviceIds.add(id)
