@@ -21,6 +21,7 @@ for (const host of ['127.0.0.1', '[::1]', '0.0.0.0'])
   ])
     void t.test(`${JSON.stringify(written)} fails if it connects to itself, and frees the port`, async t => {
       t.match(await runWritten(written), { status: 'critical', output: /connection refused|ECONNREFUSED/ })
-      const isListed = (table: string) => /:C384 /.test(fs.readFileSync(`/proc/net/${table}`, 'utf8'))
+      const isListed = (table: string) =>
+        fs.readFileSync(`/proc/net/${table}`, 'utf8').includes(`:${port.toString(16).toUpperCase()} `)
       await until('no socket has the port', () => !['tcp', 'tcp6', 'udp', 'udp6'].some(isListed), 30_000)
     })

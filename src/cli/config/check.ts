@@ -1,7 +1,6 @@
 import { isIP } from 'node:net'
 import path from 'node:path'
-import { checkProxies, runOnce } from '../../checks/index.js'
-import { followService } from '../../checks/schema/index.js'
+import { checkProxies, followService, runOnce } from '../../checks/index.js'
 import {
   allChecks,
   fileAndLine,

@@ -83,7 +83,7 @@ const notAdvisory: BodyReader<undefined> = value => {
   return undefined
 }
 
-/** Consul ignores unknown fields here. `Expect` and `Advisory` are the exceptions, since they change what a check does. */
+/** Consul ignores unknown fields here. The exceptions are `Expect` and `Advisory`, which change the result. */
 const definition = openObject({
   ...Object.fromEntries(
     apiKeys.filter(key => key.inCatalog).map(({ spellings: [name], value }) => [name, readers[value]]),

@@ -12,6 +12,7 @@ const portIsClosed = (address: string, port: number): Error =>
  * state, which would prevent the service from listening on its port for a minute.
  */
 export function rejectSelfConnection(socket: Socket, port: number): Error | undefined {
+  // eslint-disable-next-line no-restricted-properties -- both addresses have the socket's notation
   if (socket.localPort !== port || socket.localAddress !== socket.remoteAddress) return undefined
   const error = portIsClosed(socket.localAddress ?? '', port)
   socket.resetAndDestroy()
@@ -21,6 +22,7 @@ export function rejectSelfConnection(socket: Socket, port: number): Error | unde
 /** Returns the error of a closed port if a connected UDP socket would send to itself. */
 export function udpSelfConnectionError(socket: UdpSocket): Error | undefined {
   const local = socket.address()
+  // eslint-disable-next-line no-restricted-properties -- both addresses have the socket's notation
   const remote = socket.remoteAddress()
   return local.port === remote.port && local.address === remote.address
     ? portIsClosed(remote.address, remote.port)

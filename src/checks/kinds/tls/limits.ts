@@ -1,5 +1,7 @@
 import type { CheckStatus } from '../../../model/catalog/health.js'
-import type { TlsCheckOptions } from './schema.js'
+import type { PolledOptions } from '../../schema/index.js'
+
+type Options = Extract<PolledOptions, { type: 'tls' }>
 
 export const day = 86_400_000
 
@@ -10,7 +12,7 @@ const usualLifetimeMs = 90 * day
  * Returns the status of a chain that expires in `remainingMs`.
  * @param lifetimeMs of the server's own certificate. A shorter one than usual shrinks the default limits in proportion.
  */
-export function statusOfExpiry(options: TlsCheckOptions, remainingMs: number, lifetimeMs: number): CheckStatus {
+export function statusOfExpiry(options: Options, remainingMs: number, lifetimeMs: number): CheckStatus {
   const scale = Math.min(lifetimeMs / usualLifetimeMs, 1)
   const criticalMs = options.criticalDays * day * (options.hasDefaultCritical === true ? scale : 1)
   const warningMs = options.warningDays * day * (options.hasDefaultWarning === true ? scale : 1)
