@@ -85,12 +85,13 @@ export class HealthState implements WatchedHealth {
 
   /** Call it before the local state gets the check, or loses the checks that it replaces. */
   withhold({ id, serviceId }: CheckDefinition, cause: Cause): void {
-    if (this.#withheld.get(id)?.serviceId !== serviceId) this.release(id)
+    const previous = this.#withheld.get(id)?.serviceId ?? serviceId
     const wait = this.#waits.get(serviceId) ?? this.#startWait(serviceId)
     // The ID may have belonged to a check of another service.
     if (this.#temporary.get(id)?.serviceId !== serviceId) this.#temporary.delete(id)
     wait.checkIds.add(id)
     this.#withheld.set(id, { serviceId, cause })
+    if (previous !== serviceId) this.#leaveWait(previous, id)
   }
 
   /** Ends the wait for a check, because it has a result or is no longer the same check. */
@@ -98,11 +99,9 @@ export class HealthState implements WatchedHealth {
     const withheld = this.#withheld.get(id)
     if (withheld === undefined) return
     const { serviceId, cause } = withheld
-    const wait = this.#waits.get(serviceId)
     this.#withheld.delete(id)
-    wait?.checkIds.delete(id)
     this.#local.because(this.cause ?? cause, () => {
-      if (wait?.checkIds.size === 0) this.#endWait(serviceId, wait)
+      this.#leaveWait(serviceId, id)
       if (this.#running(id) !== undefined) this.#changed({ kind: 'check', id, op: 'put' })
     })
   }
@@ -139,9 +138,13 @@ export class HealthState implements WatchedHealth {
     return wait
   }
 
-  #endWait(serviceId: string, { previousIds }: Wait): void {
+  /** Ends the wait when its last check leaves. */
+  #leaveWait(serviceId: string, checkId: string): void {
+    const wait = this.#waits.get(serviceId)
+    wait?.checkIds.delete(checkId)
+    if (wait?.checkIds.size !== 0) return
     this.#waits.delete(serviceId)
-    for (const id of previousIds) if (this.#temporary.get(id)?.serviceId === serviceId) this.#removeTemporary(id)
+    for (const id of wait.previousIds) if (this.#temporary.get(id)?.serviceId === serviceId) this.#removeTemporary(id)
     this.#updateMarkers(serviceId)
   }
 

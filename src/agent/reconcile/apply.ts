@@ -6,7 +6,7 @@ import type { HealthState } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
 import { originText, type Entry } from '../sources/source.js'
 import type { Difference, Differences } from './compare.js'
-import { startsUnproven } from './withhold-checks.js'
+import { coversSame, startsUnproven } from './withhold-checks.js'
 
 export interface ApplyDependencies {
   readonly local: LocalState
@@ -58,9 +58,6 @@ export function apply(
         local.removeService(difference.id)
       })
 }
-
-const coversSame = (before: CheckDefinition | undefined, after: CheckDefinition): boolean =>
-  before?.serviceId === after.serviceId && before.advisory === after.advisory
 
 /** Withholds the checks whose service or node is serving. Returns their IDs. */
 function withhold(unproven: Differences['checks'], health: HealthState): ReadonlySet<string> {

@@ -1,4 +1,4 @@
-import { isMaintenanceCheck, serfHealthCheckId } from '../../../model/catalog/health.js'
+import { isMaintenanceCheck, serfHealthCheckId, waitingMarkerPrefix } from '../../../model/catalog/health.js'
 import type { DeclaredCheck, DeclaredService, Diagnostic } from '../../../config/index.js'
 import { originText, type Declarations, type OwnerOf } from '../source.js'
 import type { ContainerService } from './declare.js'
@@ -54,4 +54,6 @@ export function resolveConflicts(candidates: readonly Candidate[], otherOwnerOf:
 }
 
 const isReserved = (kind: 'service' | 'check', id: string): boolean =>
-  kind === 'service' ? id === 'consul' : id === serfHealthCheckId || isMaintenanceCheck(id)
+  kind === 'service'
+    ? id === 'consul'
+    : id === serfHealthCheckId || isMaintenanceCheck(id) || id.startsWith(waitingMarkerPrefix)
