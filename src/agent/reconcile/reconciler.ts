@@ -3,7 +3,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { apiOrigin } from '../sources/api/kind.js'
 import { fileKind } from '../sources/files/kind.js'
 import type { Declarations, IsRenewed, OwnerOf, ServiceSource, SourceKind } from '../sources/source.js'
-import type { ApiRecords } from './api-records.js'
+import type { ApiRecords, CheckRecord } from './api-records.js'
 import { apply, type ApplyDependencies } from './apply.js'
 import { compare, isChange, type Differences } from './compare.js'
 import { DeclaredIndex, noDeclarations } from './declared-index.js'
@@ -27,6 +27,12 @@ export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDe
 
 /** The services to compare. An edit of one file among thousands need not wait for those whose inputs are the same. */
 type Scope = 'all' | 'affected'
+
+interface Collected {
+  readonly files: DeclaredIndex
+  readonly declared: DeclaredIndex
+  readonly accepted: ReadonlyMap<ServiceSource, Declarations>
+}
 
 const maxLoggedEntries = 20
 
@@ -148,8 +154,9 @@ export class Reconciler implements NodeInputs {
   }
 
   /** Collects the declarations of all sources, and updates the records of `context` for them. */
-  #collect(inFiles: Declarations, context: RetentionContext, isRenewed: IsRenewed) {
+  #collect(inFiles: Declarations, context: RetentionContext, isRenewed: IsRenewed): Collected {
     const { records } = context
+    const heldBefore = countHeldIds(records)
     const files = new DeclaredIndex(fileKind, inFiles)
     const accepted = new Map<ServiceSource, Declarations>()
     let declared = files
@@ -162,6 +169,8 @@ export class Reconciler implements NodeInputs {
     }
     const complete = { ...context, declared }
     for (const id of records.serviceIds()) retainChecks(id, complete)
+    // A source may have been waiting for an ID that has now become free.
+    if (declared.hasConflicts && countHeldIds(records) < heldBefore) return this.#collect(inFiles, context, isRenewed)
     return { files, declared, accepted }
   }
 
@@ -187,6 +196,11 @@ export class Reconciler implements NodeInputs {
   }
 }
 
+const holdsId = (check: CheckRecord): boolean => check.waitsUntil === undefined && check.hasLostId !== true
+
+const countHeldIds = ({ services, checks }: ApiRecords): number =>
+  services.size + [...checks.values()].filter(holdsId).length
+
 /** An ID belongs to an earlier source, or to a client that registered it before `source` declared it. */
 const ownerOf =
   ({ declared, records }: DesiredInputs, source: SourceKind): OwnerOf =>
@@ -194,7 +208,7 @@ const ownerOf =
     const earlier = declared[kind](id)
     if (earlier !== undefined) return { origin: earlier.origin, isOverride: false }
     const check = records.checks.get(id)
-    const isOtherCheck = check?.serviceId !== serviceId && check?.waitsUntil === undefined && !check?.hasLostId
+    const isOtherCheck = check !== undefined && check.serviceId !== serviceId && holdsId(check)
     const record = kind === 'service' ? records.services.get(id) : isOtherCheck ? check : undefined
     if (record === undefined) return undefined
     // A service with the checks of a container is that container's instance, also after a restart of either.
