@@ -28,10 +28,11 @@ class Wave {
 }
 
 /**
- * Groups changes by token, in waves that must be sent in order: the node and its checks, then services with their
- * checks, then the checks of other services, and finally removals, with the agent's token. A check that is written with
- * its service uses the service's token, so that both are in one transaction. If all changes use the agent's token, as
- * without ACLs, they form a single batch.
+ * Groups changes by token, in waves that must be sent in order: the node and its critical checks, services with their
+ * checks, the critical checks of other services, the remaining checks, and finally removals, with the agent's token. An
+ * instance is therefore not served between the recovery of one check and the failure of another. A check that is written
+ * with its service uses the service's token, so that both are in one transaction. If all changes use the agent's token,
+ * as without ACLs, they form a single batch.
  * @param withNode whether the node's own entry has to be written
  */
 export function batchByToken(
@@ -45,7 +46,8 @@ export function batchByToken(
     put.services.every(({ id }) => tokens.service(id) === agent)
     && put.checks.every(({ id }) => tokens.check(id) === agent)
   if (isPlain) return [[{ token: agent, changes }]]
-  const [ofNode, ofServices, others, removals] = [new Wave(), new Wave(), new Wave(), new Wave()]
+  const waves = [new Wave(), new Wave(), new Wave(), new Wave(), new Wave()] as const
+  const [ofNode, ofServices, failing, others, removals] = waves
   if (withNode) ofNode.of(agent)
   const used = new Map<string, string>()
   for (const service of put.services) {
@@ -55,12 +57,13 @@ export function batchByToken(
   }
   for (const check of put.checks) {
     const token = used.get(check.serviceId) ?? tokens.check(check.id)
-    const wave = check.serviceId === '' ? ofNode : used.has(check.serviceId) ? ofServices : others
+    const ifCritical = check.serviceId === '' ? ofNode : failing
+    const wave = used.has(check.serviceId) ? ofServices : check.status === 'critical' ? ifCritical : others
     wave.of(token).put.checks.push(check)
   }
   for (const id of remove.services) removals.of(agent).remove.services.push(id)
   for (const id of remove.checks) removals.of(agent).remove.checks.push(id)
-  return [ofNode, ofServices, others, removals].map(wave => wave.batches(node, agent)).filter(wave => wave.length > 0)
+  return waves.map(wave => wave.batches(node, agent)).filter(wave => wave.length > 0)
 }
 
 const deniedIds = (denied: readonly DeniedSyncEntry[], kind: DeniedSyncEntry['kind']): ReadonlySet<string> =>

@@ -36,6 +36,14 @@ t.test("anti-entropy groups changes by ACL token, and only the agent's token upd
   ])
 })
 
+t.test('a failure is written before a recovery that has another token', async t => {
+  const changes = request([], [check('disk', '', 'passing'), check('up@m', 'web@w', 'warning'), check('db@w', 'web@w')])
+  t.strictSame(
+    batchByToken(changes, tokens, false).map(wave => wave.map(summary)),
+    [['w: db@w'], ['agent: node disk', 'm: up@m']],
+  )
+})
+
 t.test('anti-entropy resends a change that ACLs denied only if there is another token to try for it', async t => {
   const retried = (changes: SyncRequest, services: string[], checks: string[]) => {
     const entries = (kind: DeniedSyncEntry['kind'], ids: string[]) => ids.map(id => ({ kind, id, reason: '' }))
