@@ -1,5 +1,5 @@
 import { noContent, type Content, type Disk } from './disk.js'
-import type { ServiceSpec, StandaloneSpec } from './entries.js'
+import type { Option, ServiceSpec, StandaloneSpec } from './entries.js'
 import type { FileStep, StepOf } from './steps.js'
 
 type Entry = ServiceSpec | StandaloneSpec
@@ -28,6 +28,11 @@ export async function editFiles(disk: Disk, step: FileStep, wait: (ms: number) =
     case 'edit-checks': {
       const found = find(disk, step.id)
       if (found && 'checks' in found.entry) replace(disk, step, found.file, step.id, edited(found.entry, step))
+      break
+    }
+    case 'edit-option': {
+      const found = find(disk, step.entry)
+      if (found) replace(disk, step, found.file, step.entry, withOption(found.entry, step.option))
       break
     }
     case 'drop': {
@@ -87,6 +92,13 @@ async function move(disk: Disk, step: StepOf<'move'>, wait: (ms: number) => Prom
   await wait(step.gap)
   if (step.first === 'add') replace(disk, step, found.file, step.entry)
   else replace(disk, step, step.file, step.entry, found.entry)
+}
+
+/** Changes the option of a standalone check, or of the first check of a service. */
+function withOption(entry: Entry, option: Option | undefined): Entry {
+  const change = { option, reaps: undefined }
+  if (!('checks' in entry)) return { ...entry, ...change }
+  return { ...entry, checks: entry.checks.map((check, index) => (index === 0 ? { ...check, ...change } : check)) }
 }
 
 function edited(service: ServiceSpec, step: StepOf<'edit-service' | 'edit-checks'>): ServiceSpec {

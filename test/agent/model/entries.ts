@@ -6,14 +6,22 @@ export const timeoutMs = 5000
 export const ttlMs = 30_000
 export const reapAfterMs = 60_000
 
-/** A polled check's kind and the port of its target, or `ttl`. */
-export type Probe = `${'tcp' | 'http'}:${number}` | 'ttl'
+/** The value of `failures_before_critical` and `success_before_passing`, for a check that has them. */
+export const threshold = 2
+export const otherNode = 'n2'
+
+/** A polled check's kind and the port of its target, `ttl`, or an alias of a service or of the other node. */
+export type Probe = `${'tcp' | 'http'}:${number}` | 'ttl' | `alias-${string}`
+
+/** What a check may have besides its target. */
+export type Option = 'thresholds' | 'starts-passing' | 'advisory'
 
 export interface CheckSpec {
   readonly probe: Probe
   readonly id?: string | undefined
   /** Whether it has `deregister_critical_service_after`. */
   readonly reaps?: boolean | undefined
+  readonly option?: Option | undefined
 }
 
 export interface StandaloneSpec extends CheckSpec {
@@ -35,13 +43,20 @@ export interface Check {
   /** A {@link Probe}, `container` or `maintenance`. */
   readonly probe: string
   readonly reaps: boolean
+  readonly option?: Option | undefined
 }
 
 export interface Service extends Omit<ServiceSpec, 'checks'> {
   readonly checks: readonly Check[]
 }
 
-export const checkOf = ({ id, service, probe, reaps = false }: StandaloneSpec): Check => ({ id, service, probe, reaps })
+export const checkOf = ({ id, service, probe, reaps = false, option }: StandaloneSpec): Check => ({
+  id,
+  service,
+  probe,
+  reaps,
+  option,
+})
 
 /** Numbers the checks that have no ID, as Consul does. */
 export const serviceOf = (spec: ServiceSpec): Service => ({
@@ -60,18 +75,27 @@ export const markerOf = (service: string): Check => ({
 })
 
 export const probeOf = (kind: CheckDefinition['kind']): string =>
-  kind.type + (/(?<=127\.0\.0\.1):\d+/.exec(JSON.stringify(kind))?.[0] ?? '')
+  kind.type === 'alias'
+    ? `alias-${kind.node || kind.service}`
+    : kind.type + (/(?<=127\.0\.0\.1):\d+/.exec(JSON.stringify(kind))?.[0] ?? '')
 
-export const kindOf = ({ probe }: Check): string => probe.replace(/:.*/, '')
+export const kindOf = ({ probe }: Check): string => probe.replace(/[:-].*/, '')
 
 export const isPolled = ({ probe }: Check): boolean => probe.includes(':')
 
-export const readCheck = ({ id, serviceId, kind, deregisterCriticalServiceAfter }: CheckDefinition): Check => ({
-  id,
-  service: serviceId,
-  probe: probeOf(kind),
-  reaps: deregisterCriticalServiceAfter !== undefined,
+export const readCheck = (check: CheckDefinition): Check => ({
+  id: check.id,
+  service: check.serviceId,
+  probe: probeOf(check.kind),
+  reaps: check.deregisterCriticalServiceAfter !== undefined,
+  option: optionOf(check),
 })
+
+function optionOf({ advisory, failuresBeforeCritical, status, kind }: CheckDefinition): Option | undefined {
+  if (advisory) return 'advisory'
+  if (failuresBeforeCritical > 0) return 'thresholds'
+  return status === 'passing' && kind.type !== 'container' ? 'starts-passing' : undefined
+}
 
 export const readService = ({ id, name, port, checks }: ServiceDefinition): Service => ({
   id,
@@ -94,23 +118,41 @@ export const byKey = <Entry extends Service | Check>(entries: Iterable<Entry>): 
 export function describe(entry: Check | Omit<Service, 'checks'> | undefined): string {
   if (entry === undefined) return 'nothing'
   if ('port' in entry) return `service ${entry.id} (${entry.name}:${entry.port})`
-  return `check ${ownIdOf(entry)} (${entry.probe}${entry.reaps ? ', reaps' : ''}) of ${entry.service || 'the node'}`
+  const details = [entry.probe, entry.reaps ? 'reaps' : [], entry.option ?? []].flat()
+  return `check ${ownIdOf(entry)} (${details.join(', ')}) of ${entry.service || 'the node'}`
 }
 
 export const describeWithChecks = (entry: Check | Service | undefined): string =>
   [entry, ...(entry !== undefined && 'checks' in entry ? entry.checks : [])].map(describe).join(', ')
 
+/** Whether a registration equals a declaration. The initial status makes no difference. */
+export const isEqual = (a: Check | Service | undefined, b: Check | Service | undefined): boolean =>
+  describe(a).replace(', starts-passing', '') === describe(b).replace(', starts-passing', '')
+
 export const byId = <Entry extends { readonly id: string }>(entries: readonly Entry[]): Map<string, Entry> =>
   new Map(entries.map(entry => [entry.id, entry]))
 
-/** The keys of a check in a file, a label or a request. */
+const optionKeys = {
+  'thresholds': { failures_before_critical: threshold, success_before_passing: threshold },
+  'starts-passing': { status: 'passing' },
+  'advisory': { advisory: true },
+}
+
+function targetKeys(probe: Probe): object {
+  const [kind, target = ''] = probe.split(/[:-]/)
+  if (kind === 'ttl') return { ttl: `${ttlMs}ms` }
+  if (kind === 'alias') return target === otherNode ? { alias_node: target } : { alias_service: target }
+  const times = { interval: `${intervalMs}ms`, timeout: `${timeoutMs}ms` }
+  return { ...times, ...(kind === 'tcp' ? { tcp: `127.0.0.1:${target}` } : { http: `http://127.0.0.1:${target}/` }) }
+}
+
+/** The keys of a check in a file or a label. */
 export function writtenCheck(check: CheckSpec | StandaloneSpec, idKey = 'id'): object {
-  const [kind, port = ''] = check.probe.split(':')
-  const target = kind === 'tcp' ? { tcp: `127.0.0.1:${port}` } : { http: `http://127.0.0.1:${port}/` }
   return {
     ...(check.id !== undefined && { [idKey]: check.id, name: check.id }),
     ...('service' in check && check.service !== '' && { service_id: check.service }),
-    ...(kind === 'ttl' ? { ttl: `${ttlMs}ms` } : { ...target, interval: `${intervalMs}ms`, timeout: `${timeoutMs}ms` }),
+    ...targetKeys(check.probe),
+    ...(check.option && optionKeys[check.option]),
     ...(check.reaps === true && { deregister_critical_service_after: `${reapAfterMs}ms` }),
   }
 }

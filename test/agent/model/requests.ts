@@ -8,6 +8,9 @@ import type { RequestStep } from './steps.js'
 
 const limits = { checkOutputMaxSize: 4096 }
 
+/** The API spells its keys without underscores. */
+const asRequest = (written: object): unknown => JSON.parse(JSON.stringify(written).replaceAll('_', ''))
+
 type Sent = readonly [Request, Promise<unknown>]
 
 /** Sends a step's request. Returns undefined if the service or check that it needs does not exist. */
@@ -24,7 +27,11 @@ export function sendRequest(agent: Agent, disk: Disk, now: Snapshot, step: Reque
       return now.services.has(step.id) ? [step, agent.deregisterService(step.id)] : undefined
     case 'register-check': {
       if (!hasService(now, step.check.service)) return undefined
-      const definition = checkFromApi(writtenCheck(step.check), limits, step.check.service === '' ? '' : 'client')
+      const definition = checkFromApi(
+        asRequest(writtenCheck(step.check)),
+        limits,
+        step.check.service === '' ? '' : 'client',
+      )
       return [{ do: step.do, check: checkOf(step.check) }, agent.registerCheck(definition)]
     }
     case 'deregister-check':
@@ -47,7 +54,7 @@ export function sendRequest(agent: Agent, disk: Disk, now: Snapshot, step: Reque
 }
 
 function register(agent: Agent, service: ServiceSpec, replaceChecks = false): Sent {
-  const definition = serviceFromApi(writtenService(service, 'CheckID'), limits, 'client')
+  const definition = serviceFromApi(asRequest(writtenService(service, 'CheckID')), limits, 'client')
   const response = agent.registerService({ definition, replaceExistingChecks: replaceChecks })
   return [{ do: 'register', service: serviceOf(service), replaceChecks }, response]
 }

@@ -14,6 +14,7 @@ import { FileRules } from './rules/files.js'
 import { verifyPlan, verifyReport } from './rules/reports.js'
 import { verifySettled } from './rules/settled.js'
 import { StatusRules } from './rules/statuses.js'
+import { ThresholdRules } from './rules/thresholds.js'
 import { violated } from './rules/violation.js'
 import { Servers } from './servers.js'
 import { takeSnapshot, type Snapshot } from './snapshot.js'
@@ -53,6 +54,7 @@ class Run {
   readonly #files: FileRules
   readonly #entries = new EntryRules()
   readonly #statuses = new StatusRules()
+  readonly #thresholds = new ThresholdRules()
   readonly #catalog: CatalogRules
   /** The snapshots that the rules have not seen yet. */
   readonly #pending: Snapshot[] = []
@@ -102,6 +104,7 @@ class Run {
         return
       case 'target':
         targets.set(step.port, step.is)
+        if (step.port === 3) await servers.setOtherNode(step.is === 'up' ? 'passing' : 'critical')
         return
       case 'token':
         servers.permissions.set(step.token, step.writes)
@@ -241,6 +244,7 @@ class Run {
       this.#files.verify(before, now)
       this.#entries.verify(before, now)
       this.#statuses.verify(before, now)
+      this.#thresholds.verify(before, now)
       verifyReport(before, now)
       this.#catalog.observed(now)
     }

@@ -1,11 +1,12 @@
 import { catalogTarget } from '../../../src/agent/index.js'
-import { Catalog, type Instance, type SyncRequest, type SyncTarget } from '../../../src/catalog/index.js'
+import { Catalog, register, type Instance, type SyncRequest, type SyncTarget } from '../../../src/catalog/index.js'
 import type { Clock } from '../../../src/lib/async/clock.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import type { Caller } from '../../../src/model/acl/access.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { callerAllowed } from '../../support/caller.js'
+import { otherNode } from './entries.js'
 import { serviceNames, type StepOf } from './steps.js'
 
 export const nodeName = 'n1'
@@ -47,6 +48,13 @@ export class Servers {
   static async open(clock: Clock): Promise<Servers> {
     const store = openMemoryStore()
     return new Servers(store, await Catalog.open({ store, clock }), clock)
+  }
+
+  /** Sets the status of the node that aliases watch. */
+  async setOtherNode(status: 'passing' | 'critical'): Promise<void> {
+    await this.catalog.execute(
+      register({ node: otherNode, address: '192.0.2.2', checks: [{ id: 'up', name: 'up', status }] }),
+    )
   }
 
   instances(): readonly Instance[] {

@@ -100,6 +100,10 @@ function declarationsOf(declared: Declared): Declarations {
 export const checksOf = ({ checks }: Snapshot, service: string): readonly RunningCheck[] =>
   [...checks.values()].filter(check => check.service === service)
 
+/** The checks that decide about traffic. */
+export const decidingChecksOf = (state: Snapshot, service: string): readonly RunningCheck[] =>
+  checksOf(state, service).filter(({ option }) => option !== 'advisory')
+
 /** Finds what runs in place of an entry. */
 export const runningAs = (state: Snapshot, entry: Service | Check): RunningService | RunningCheck | undefined =>
   'port' in entry ? state.services.get(entry.id) : byKey(checksOf(state, entry.service)).get(keyOf(entry))

@@ -1,7 +1,7 @@
 // The random steps. Every step is possible in every state, so shrinking may drop any of them. The first of several
 // values is the one that shrinking prefers.
 import fc from '../../support/fast-check.js'
-import type { Probe } from './entries.js'
+import type { CheckSpec, Option, Probe } from './entries.js'
 
 type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never
 
@@ -16,14 +16,22 @@ const id = oneOf('a', 'a', 'a', 'b', 'b', 'c')
 const idOrNode = oneOf('a', 'a', 'a', 'a', 'b', 'b', 'c', '')
 const name = oneOf(...serviceNames)
 const file = oneOf('x.json', 'y.json', 'z.hcl', 'x.json', 'y.json', 'z.hcl', 'x.hcl')
-const probe = oneOf<Probe>('tcp:1', 'tcp:2', 'ttl', 'http:1', 'tcp:3')
+const probe = fc.oneof(
+  { weight: 7, arbitrary: oneOf<Probe>('tcp:1', 'tcp:2', 'ttl', 'http:1', 'tcp:3') },
+  { weight: 1, arbitrary: oneOf<Probe>('alias-a', 'alias-b', 'alias-n2') },
+)
 const reaps = rarely(6, true)
-const inner = fc.record({ probe, id: rarely(6, 'c1', 'c2'), reaps })
+const option = rarely<Option>(3, 'thresholds', 'starts-passing', 'advisory')
+/** An advisory check with that setting gets a warning, and the rules know no deadline for an alias. */
+const withValidReaps = <Spec extends CheckSpec>(one: Spec): Spec =>
+  one.option === 'advisory' || one.probe.startsWith('alias') ? { ...one, reaps: undefined } : one
+const inner = fc.record({ probe, id: rarely(6, 'c1', 'c2'), reaps, option }).map(withValidReaps)
 const checks = fc.uniqueArray(inner, { maxLength: 2, comparator: (a, b) => a.id !== undefined && a.id === b.id })
 const service = fc.record({ id, name, port: oneOf(80, 81), checks })
 const checkId = oneOf('c1', 'c1', 'c1', 'c2', 'c2', 'c3', 'c3', 'service:a')
 const check = fc
-  .record({ id: checkId, service: idOrNode, probe, reaps })
+  .record({ id: checkId, service: idOrNode, probe, reaps, option })
+  .map(withValidReaps)
   .map(one => (one.service === '' ? { ...one, reaps: undefined } : one))
 const entry = oneOf('a', 'a', 'b', 'c', 'c1', 'c2', 'c3')
 /** Selects one of the things that exist at that moment. */
@@ -56,6 +64,7 @@ const fileSteps = [
     ...writing,
   }),
   step(3, 'edit-checks', { id, change: oneOf('prepend', 'replace'), check: inner, ...writing }),
+  step(3, 'edit-option', { entry, option: oneOf<Option | undefined>(undefined, 'advisory', 'thresholds'), ...writing }),
   step(3, 'drop', { entry, ...writing }),
   step(3, 'move', { entry, file, first: oneOf('add', 'drop'), gap: oneOf(0, 20, 1200), ...writing }),
   step(2, 'save', { file, ...writing }),

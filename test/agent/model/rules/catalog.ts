@@ -3,7 +3,7 @@ import type { Instance } from '../../../../src/catalog/index.js'
 import { waitingMarkerPrefix } from '../../../../src/model/catalog/health.js'
 import { describe } from '../entries.js'
 import type { Servers } from '../servers.js'
-import { checksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
+import { checksOf, decidingChecksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 export const isServed = ({ checks }: Instance): boolean => checks.every(({ status }) => status !== 'critical')
@@ -11,7 +11,9 @@ export const isServed = ({ checks }: Instance): boolean => checks.every(({ statu
 /** The reasons not to serve an instance. */
 export const failuresOf = (state: Snapshot, id: string): readonly string[] =>
   state.services.has(id)
-    ? [...checksOf(state, id), ...checksOf(state, '')].filter(({ status }) => status === 'critical').map(describe)
+    ? [...decidingChecksOf(state, id), ...decidingChecksOf(state, '')]
+        .filter(({ status }) => status === 'critical')
+        .map(describe)
     : ['its removal']
 
 /** Whether a file has added the check to a running agent, and it is critical only because it has not run. */
@@ -28,7 +30,7 @@ const unitOf = (state: Snapshot, id: string): string => JSON.stringify([state.se
 /** Whether the agent runs this instance, and has no other reason not to serve it than checks that have not run. */
 const isOnlyUnproven = (state: Snapshot, { service }: Instance): boolean =>
   describe(state.services.get(service.id)) === describe(service)
-  && [...checksOf(state, service.id), ...checksOf(state, '')].every(
+  && [...decidingChecksOf(state, service.id), ...decidingChecksOf(state, '')].every(
     check => check.status !== 'critical' || isUnproven(check, state),
   )
 
@@ -48,9 +50,12 @@ export class CatalogRules {
 
   verify(hasBacklog: boolean): void {
     const { revisions, writes, inFlight, hasLastRequestFailed } = this.servers
-    for (const { put } of writes.splice(0))
+    for (const { put } of writes.splice(0)) {
       for (const { id } of put.services)
         if (this.#isUntouched(id)) violated('rewritten', `service ${id} was sent again without a change`)
+      for (const { id } of put.checks)
+        if (this.#isAdvisory(id)) violated('advisory', `the advisory check ${id} was sent to the catalog`)
+    }
     for (const instances of revisions.splice(0)) {
       for (const instance of instances) this.#verifyInstance(instance)
       for (const old of this.#instances)
@@ -65,6 +70,14 @@ export class CatalogRules {
   #isUntouched(id: string): boolean {
     const isRequested = this.#unsynced.slice(1).some(({ request }) => request !== undefined)
     return !isRequested && new Set(this.#unsynced.map(state => unitOf(state, id))).size === 1
+  }
+
+  /** While another check has no result, the catalog retains the previous version of an edited check. */
+  #isAdvisory(id: string): boolean {
+    return this.#unsynced.every(
+      state =>
+        state.checks.get(id)?.option === 'advisory' && ![...state.checks.values()].some(one => isUnproven(one, state)),
+    )
   }
 
   #wasDeregistered(id: string): boolean {
@@ -88,7 +101,7 @@ export class CatalogRules {
       violated('interrupted', `${describe(service)} has left DNS, although none of its checks has failed`)
     const mayWait = old !== undefined || has({ id: waitingMarkerPrefix + service.id })
     const missing = states.map(state =>
-      checksOf(state, service.id).find(
+      decidingChecksOf(state, service.id).find(
         one => one.source !== 'api' && !has(one) && !(mayWait && isUnproven(one, state)),
       ),
     )

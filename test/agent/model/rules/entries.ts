@@ -1,6 +1,16 @@
 // From the declarations, the containers and the requests to the services and checks that must run.
 import type { FakeContainer } from '../engine.js'
-import { byKey, describe, describeWithChecks, keyOf, ownIdOf, serviceOf, type Check, type Service } from '../entries.js'
+import {
+  byKey,
+  describe,
+  describeWithChecks,
+  isEqual,
+  keyOf,
+  ownIdOf,
+  serviceOf,
+  type Check,
+  type Service,
+} from '../entries.js'
 import { checksOf, hasService, isFullLoad, runningAs, type Request, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
@@ -184,8 +194,12 @@ export class EntryRules {
       if (record?.isShadowed !== true || record.via === 'registration') return record !== undefined
       return describe(runningAs(now, check)) === describe(record.entry)
     }
-    for (const check of checksOf(before, id))
-      if (check.source !== 'api' && !inFiles(now, check) && !hasRecord(check))
+    // The request that restores a deregistered service may also make a file valid that no longer declares it.
+    const declared = before.services.has(id)
+      ? checksOf(before, id).filter(({ source }) => source !== 'api')
+      : [...before.declared.checks.values()].filter(({ service }) => service === id)
+    for (const check of declared)
+      if (!inFiles(now, check) && !hasRecord(check))
         this.checks.set(keyOf(check), { entry: inherited(check), via: 'declaration', at })
   }
 
@@ -234,7 +248,7 @@ function mayLeaveService(record: CheckRecord, before: Snapshot, now: Snapshot): 
 function isProtected(before: Snapshot, { entry, isRemoved }: ApiRecord<Service | Check>): boolean {
   const declared = inFiles(before, entry)
   if (!before.rejectsOverrides || declared === undefined) return false
-  if (isRemoved === true || describe(declared) !== describe(entry))
+  if (isRemoved === true || !isEqual(declared, entry))
     violated('not-rejected', `a client has overridden ${describe(declared)}`)
   return true
 }

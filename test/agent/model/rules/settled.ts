@@ -2,6 +2,7 @@
 // each listed problem is true.
 import path from 'node:path'
 import type { Agent, SyncDenial } from '../../../../src/agent/index.js'
+import { advisoryProblems } from '../../../../src/app/problems/check-problems.js'
 import { configProblems, overrideProblems } from '../../../../src/app/problems/config-problems.js'
 import { reapedServiceProblems, sourceProblems } from '../../../../src/app/problems/source-problems.js'
 import { deniedSyncProblems, syncLagProblems } from '../../../../src/app/problems/sync-problems.js'
@@ -10,10 +11,10 @@ import { validatePaths } from '../../../../src/config/index.js'
 import type { Problem } from '../../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
 import { hashOf, noContent, type Disk } from '../disk.js'
-import { describe, describeWithChecks, keyOf, ownIdOf } from '../entries.js'
+import { describe, describeWithChecks, isEqual, keyOf, kindOf, otherNode, ownIdOf } from '../entries.js'
 import type { Machine } from '../machine.js'
 import { nodeName } from '../servers.js'
-import { checksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
+import { decidingChecksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { failuresOf, isServed } from './catalog.js'
 import type { EntryRules } from './entries.js'
 import { entriesOf, idsOf } from './files.js'
@@ -22,11 +23,13 @@ import { violated } from './violation.js'
 export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, records: EntryRules): void {
   const sources = [overrideProblems, reapedServiceProblems, sourceProblems, deniedSyncProblems, syncLagProblems]
   const problems = sources.flatMap(source => source(agent)(unrestrictedCaller))
-  const ofFiles = configProblems(agent, () => true)(unrestrictedCaller)
+  const ofFiles = configProblems(agent, () => true)(unrestrictedCaller).filter(({ kind }) => kind !== 'alias-circle')
   verifyFiles(machine.disk, now, ofFiles)
   verifyValidation(machine.disk, now, ofFiles)
   verifyOverrides(now, records, problems, ofFiles)
   verifyContainers(machine, now, records, problems)
+  verifyAliases(machine, now)
+  verifyAdvisory(now, advisoryProblems(agent)(unrestrictedCaller))
   if (machine.servers.state !== 'down' && machine.servers.inFlight === 0)
     verifyCatalog(machine, now, problems, agent.syncDenials())
 }
@@ -114,7 +117,7 @@ function verifyOverrides(
   for (const entry of [...now.declared.services.values(), ...now.declared.checks.values()]) {
     if ('service' in entry && !hasService(now, entry.service)) continue
     const running = runningAs(now, entry)
-    if (describe(running) !== describe(entry) && !listed.some(({ subject }) => subject.endsWith(`"${entry.id}"`)))
+    if (!isEqual(running, entry) && !listed.some(({ subject }) => subject.endsWith(`"${entry.id}"`)))
       violated('no-problem', `${entry.file} has ${describe(entry)}, but the agent runs ${describe(running)}`)
     const record = records.services.get(entry.id) ?? records.checks.get(keyOf(entry))
     if (record?.isSaved === true && running?.source !== 'file' && ofFiles.length === 0)
@@ -124,10 +127,10 @@ function verifyOverrides(
     const id = problem.subject.split('"')[1] ?? ''
     const isDeclared = now.declared.services.has(id) || now.declared.checks.has(id) || records.containers.has(id)
     const running = now.services.get(id)
-    const isEqual = running && describeWithChecks(running) === describeWithChecks(now.declared.services.get(id))
+    const isUnchanged = running && describeWithChecks(running) === describeWithChecks(now.declared.services.get(id))
     if (
       !isDeclared
-      || isEqual === true
+      || isUnchanged === true
       || !(records.services.has(id) || [...records.checks.values()].some(({ entry }) => ownIdOf(entry) === id))
     )
       untrue(problem)
@@ -146,6 +149,29 @@ function verifyContainers({ engine }: Machine, now: Snapshot, records: EntryRule
   errors.filter(({ subject }) => !rejected.includes(subject)).forEach(untrue)
 }
 
+function verifyAliases({ servers }: Machine, now: Snapshot): void {
+  for (const check of now.checks.values()) {
+    if (kindOf(check) !== 'alias') continue
+    const target = check.probe.replace('alias-', '')
+    const mirrored = [...decidingChecksOf(now, target), ...decidingChecksOf(now, '')].filter(one => one !== check)
+    const isHealthy =
+      target === otherNode
+        ? servers.catalog.checks.get(otherNode, 'up')?.status === 'passing'
+        : now.services.has(target) && mirrored.every(({ status }) => status === 'passing')
+    if (isHealthy !== (check.status === 'passing')) violated('alias', `${describe(check)} is ${check.status}`)
+  }
+}
+
+function verifyAdvisory(now: Snapshot, problems: readonly Problem[]): void {
+  const failing = [...now.checks.values()].filter(
+    ({ option, status, probe, hasResult }) =>
+      option === 'advisory' && status !== 'passing' && (hasResult || probe === 'ttl'),
+  )
+  const [expected, listed] = [failing.map(({ id }) => `check "${id}"`), problems.map(({ subject }) => subject)]
+  if (expected.join() !== listed.join())
+    violated('advisory', `${expected.join()} fail, but ${listed.join()} are listed`)
+}
+
 function verifyCatalog(
   { servers }: Machine,
   now: Snapshot,
@@ -158,7 +184,7 @@ function verifyCatalog(
   listed.filter(({ code }) => code !== 'sync-denied' || !isRestricted).forEach(untrue)
   const denied = listed.map(({ subject }) => subject.split('"')[1])
   for (const id of new Set(['', ...now.services.keys(), ...stored.services.map(service => service.id)])) {
-    const [local, remote] = [checksOf(now, id), stored.checks.filter(({ serviceId }) => serviceId === id)]
+    const [local, remote] = [decidingChecksOf(now, id), stored.checks.filter(({ serviceId }) => serviceId === id)]
     const expected = textOf(describe(now.services.get(id)), local)
     const found = textOf(describe(stored.services.find(service => service.id === id)), remote)
     // A check that has moved ties its two services together.

@@ -53,7 +53,7 @@ export class StatusRules {
 
   #verifyStatus(check: RunningCheck, origins: readonly (RunningCheck | undefined)[], now: Snapshot): void {
     const allowed = [
-      ...(isReported(check, now) ? ['passing'] : origins.map(origin => origin?.status ?? 'critical')),
+      ...(isReported(check, now) ? ['passing'] : origins.flatMap(origin => inheritedStatuses(check, origin, now))),
       ...now.probeEvents.filter(({ probe }) => probe === check.probe).map(({ status }) => status),
     ]
     const mayExpire = (origin?: RunningCheck): boolean =>
@@ -68,7 +68,8 @@ export class StatusRules {
   #inherit(check: RunningCheck, origin: RunningCheck | undefined, now: Snapshot): Timing {
     const { at, start } = now
     const old = origin && this.#timings.get(origin.id)
-    const first = { earliest: 0, latest: at + (isPolled(check) ? 0 : ttlMs), criticalSince: at, touchedAt: at }
+    const firstRunMs = check.status === 'passing' && check.option === 'starts-passing' ? intervalMs : 0
+    const first = { earliest: 0, latest: at + (isPolled(check) ? firstRunMs : ttlMs), criticalSince: at, touchedAt: at }
     if (origin === undefined || old === undefined) return first
     const isTouched =
       describe(origin) !== describe(check)
@@ -89,6 +90,19 @@ export class StatusRules {
     const latest = origin.probe === check.probe ? at + intervalMs + timeoutMs : at
     return { ...first, latest, criticalSince: old.criticalSince }
   }
+}
+
+/** A status that no result has confirmed may give way to the declared one. */
+function inheritedStatuses(check: RunningCheck, origin: RunningCheck | undefined, now: Snapshot): readonly string[] {
+  if (origin === undefined) return initialStatuses(check, now)
+  const isConfirmed = origin.hasResult || origin.probe === 'ttl'
+  return isConfirmed ? [origin.status] : [origin.status, ...initialStatuses(check, now)]
+}
+
+/** A reboot ignores the declared status. A file may also take over a critical check that a request has just added. */
+function initialStatuses(check: RunningCheck, { start, request }: Snapshot): readonly string[] {
+  if (check.option !== 'starts-passing') return ['critical']
+  return (start !== undefined && isPolled(check)) || request !== undefined ? ['critical', 'passing'] : ['passing']
 }
 
 const isReported = ({ id }: RunningCheck, { request }: Snapshot): boolean =>
