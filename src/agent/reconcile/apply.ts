@@ -29,6 +29,11 @@ export function apply(
   const run = (difference: Difference<unknown>, change: () => void): void => {
     local.because(local.cause ?? causeOf(difference), change)
   }
+  // The catalog may still have a service that has just returned, but it is a new instance.
+  const isRunning = (id = ''): boolean => id === '' || local.services().has(id)
+  const unproven = checks.filter(
+    one => isRunning(one.desired?.definition.serviceId) && startsUnproven(one, initial, local),
+  )
   for (const difference of services) {
     const { desired } = difference
     if (desired !== undefined)
@@ -36,10 +41,7 @@ export function apply(
         local.putService(desired.definition, desired.origin)
       })
   }
-  const withheld = withhold(
-    checks.filter(one => startsUnproven(one, initial, local)),
-    health,
-  )
+  const withheld = withhold(unproven, health)
   for (const { id, serviceId, desired } of markers) {
     if (desired === undefined) local.removeCheck(id)
     else local.mark(serviceId === '' ? undefined : serviceId, desired.reason, desired.since)

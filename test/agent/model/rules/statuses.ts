@@ -68,7 +68,7 @@ export class StatusRules {
   #inherit(check: RunningCheck, origin: RunningCheck | undefined, now: Snapshot): Timing {
     const { at, start } = now
     const old = origin && this.#timings.get(origin.id)
-    const firstRunMs = check.status === 'passing' && check.option === 'starts-passing' ? intervalMs : 0
+    const firstRunMs = check.status === 'passing' && !check.hasResult ? intervalMs : 0
     const first = { earliest: 0, latest: at + (isPolled(check) ? firstRunMs : ttlMs), criticalSince: at, touchedAt: at }
     if (origin === undefined || old === undefined) return first
     const isTouched =
@@ -99,9 +99,11 @@ function inheritedStatuses(check: RunningCheck, origin: RunningCheck | undefined
   return isConfirmed ? [origin.status] : [origin.status, ...initialStatuses(check, now)]
 }
 
-/** A reboot ignores the declared status. A file may also take over a critical check that a request has just added. */
+/** A reboot ignores the declared status. A file may also take over a check that a request has just added. */
 function initialStatuses(check: RunningCheck, { start, request }: Snapshot): readonly string[] {
-  if (check.option !== 'starts-passing') return ['critical']
+  const registered =
+    request?.do === 'register' ? request.service.checks.filter(({ probe }) => probe === check.probe) : []
+  if (![check, ...registered].some(({ option }) => option === 'starts-passing')) return ['critical']
   return (start !== undefined && isPolled(check)) || request !== undefined ? ['critical', 'passing'] : ['passing']
 }
 
@@ -151,7 +153,9 @@ function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): rea
   if (check.source !== 'file' || isNewInstance || olds.some(old => old.source !== 'file'))
     return describe(own) === describe(check) && !isNewInstance ? equal : [...equal, ...moved, edited, undefined]
   if (equal.length > 0) {
-    const isCertain = [check, ...equal].every(isNumbered) && equal.length >= equalTo(check, news).length
+    const isCertain =
+      [check, ...equal].every(one => isNumbered(one) && one.option === check.option)
+      && equal.length >= equalTo(check, news).length
     return isCertain || describe(own) === describe(check) ? equal : [...equal, ...moved, edited, undefined]
   }
   const heirs = edited === undefined ? [] : equalTo(edited, news)
