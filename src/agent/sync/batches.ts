@@ -30,9 +30,9 @@ class Wave {
 /**
  * Groups changes by token, in waves that must be sent in order: the node and its critical checks, services with their
  * checks, the critical checks of other services, the remaining checks, and finally removals, with the agent's token. An
- * instance is therefore not served between the recovery of one check and the failure of another. A check that is written
- * with its service uses the service's token, so that both are in one transaction. If all changes use the agent's token,
- * as without ACLs, they form a single batch.
+ * instance is therefore not served between the recovery of one check and the failure of another. A check that is
+ * written with its service uses the service's token, so that both are in one transaction. If all changes use the
+ * agent's token, as without ACLs, they form a single batch.
  * @param withNode whether the node's own entry has to be written
  */
 export function batchByToken(
