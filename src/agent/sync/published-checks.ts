@@ -21,8 +21,6 @@ export class PublishedChecks {
   readonly #failing = new Map<string, Set<string>>()
   /** By service ID. */
   readonly #endpoints = new Map<string, string>()
-  /** The IDs of the services that the write in progress takes out of DNS, and '' for the node. */
-  readonly #leaving = new Set<string>()
 
   get(id: string): PublishedCheck | undefined {
     return this.#checks.get(id)
@@ -30,7 +28,6 @@ export class PublishedChecks {
 
   /** The worst status of a service's own checks, or of the node's. Critical if the catalog has another endpoint. */
   statusOf(service: Instance | undefined): CheckStatus {
-    if (this.#leaving.has(service?.id ?? '')) return 'critical'
     if (service !== undefined && this.#endpoints.get(service.id) !== endpointOf(service)) return 'critical'
     const failing = [...(this.#failing.get(service?.id ?? '') ?? [])]
     if (failing.length === 0) return 'passing'
@@ -49,15 +46,8 @@ export class PublishedChecks {
     for (const { id, serviceId, status } of checks) this.#set(id, { serviceId, status })
   }
 
-  onSent({ put, remove }: SyncRequest): void {
-    for (const id of remove.services) this.#leaving.add(id)
-    for (const one of put.services) if (this.#endpoints.get(one.id) !== endpointOf(one)) this.#leaving.add(one.id)
-    for (const { serviceId, status } of put.checks) if (status === 'critical') this.#leaving.add(serviceId)
-  }
-
   /** @param denied entry names, such as `check web-up` */
   onWritten({ put, remove }: SyncRequest, denied: ReadonlySet<string>): void {
-    this.#leaving.clear()
     for (const service of put.services)
       if (!denied.has(`service ${service.id}`)) this.#endpoints.set(service.id, endpointOf(service))
     for (const { id, serviceId, status } of put.checks) {
@@ -70,13 +60,17 @@ export class PublishedChecks {
     if (gone.size > 0) for (const [id, { serviceId }] of this.#checks) if (gone.has(serviceId)) this.#delete(id)
   }
 
-  /** A write that failed may have been committed, so each of its checks may be what keeps a service out of DNS. */
-  onFailed({ put, remove }: SyncRequest): void {
-    for (const id of remove.services) this.#endpoints.delete(id)
-    for (const one of put.services) if (this.#endpoints.get(one.id) !== endpointOf(one)) this.#endpoints.delete(one.id)
-    this.#leaving.clear()
-    for (const { id, serviceId, status } of put.checks)
-      if (status === 'critical' || this.#checks.get(id)?.status === undefined) this.#set(id, { serviceId, status })
+  /**
+   * A write that failed may have been committed, so each of its checks may be what keeps a service out of DNS.
+   * {@link statusOf} ignores that, since an outage must not make a recovered instance count as critical.
+   */
+  onFailed({ put }: SyncRequest): void {
+    for (const { id, serviceId, status } of put.checks) {
+      const known = this.#checks.get(id)
+      if (status !== 'critical' && known?.status !== undefined) continue
+      if (known?.serviceId !== serviceId) this.#delete(id)
+      this.#checks.set(id, { serviceId, status })
+    }
   }
 
   #set(id: string, check: PublishedCheck): void {

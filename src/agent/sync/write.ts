@@ -32,7 +32,6 @@ export async function writeChanges(
 ): Promise<readonly DeniedSyncEntry[]> {
   if (!withNode && isEmpty(changes)) return []
   const { tokens, published } = context
-  published.onSent(changes)
   try {
     let denied: DeniedSyncEntry[] = []
     for (const wave of batchByToken(changes, tokens, withNode)) denied.push(...(await writeWave(context, wave)))
