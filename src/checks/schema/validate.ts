@@ -33,6 +33,7 @@ function addressHint(key: string, address: string): string {
     && !/[@$*~{]/.test(rest)
   )
     return `write ${JSON.stringify(rest)}`
+  if (address === 'false') return 'remove the key, or write true for the address and port of the service'
   if (address.includes('/')) return 'write only the host and the port, without a scheme or a path'
   if (/^[1-9]\d{0,4}$/.test(address) && Number(address) < 65_536) return `write "127.0.0.1:${address}"`
   if (/^[^[]*:.*:/.test(address)) return 'put an IPv6 address in brackets before the port, such as "[::1]:80"'

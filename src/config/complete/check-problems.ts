@@ -41,7 +41,9 @@ export function validateCheck(
       [],
       'two-kinds',
       `a check can have only one type, but this check has ${found}`,
-      'make it several checks, one for each',
+      written.http !== undefined && written.tls === true
+        ? 'for HTTPS, remove "tls" and write a URL such as "https:///health"'
+        : 'make it several checks, one for each',
     )
   } else {
     validateTimes(written, kind, problems)
@@ -54,19 +56,25 @@ export function validateCheck(
 
 function validateTarget(written: WrittenCheck, kind: KindName, problems: ProblemCollector, service?: HostPort): void {
   const key = relativeKeyOf(written)
+  const { http = '' } = written
   if (key === undefined) {
-    kindNamed(kind).validate?.(written, problems)
+    if (service !== undefined && /^[a-z][\w-]*(?:\/[\w/.-]*)?$/i.test(http) && !/^localhost\b/.test(http))
+      problems.error(['http'], 'bad-url', `"${http}" is not an http or https URL`, `write "/${http}"`)
+    else kindNamed(kind).validate?.(written, problems)
     return
   }
   const subject = `${key}: ${JSON.stringify(written[key])}`
   const whole = key === 'http' ? 'a whole URL' : 'the host and the port'
   if (service === undefined) {
     const message = `${subject} means the address of a service, but the check is not written inside a service`
-    const hint = key === 'http' ? urlHint(written.http ?? '') : `write ${whole}, or move the check into its service`
+    const hint = key === 'http' ? urlHint(http) : `write ${whole}, or move the check into its service`
     problems.error([key], 'relative-target', message, hint)
   } else if (service.port === 0 && !String(written[key]).startsWith(':')) {
     const message = `${subject} means the port of the service, but the service has no port`
     problems.error([key], 'missing-port', message, `give the service a "port", or write ${whole}`)
+  } else if (/^https?:\/\/\/:\d/.test(http) || Number(/^:(\d+)/.exec(http)?.[1] ?? 0) > 65_535) {
+    const hint = 'write ":PORT/PATH" with a port up to 65535, or a whole URL for HTTPS on another port'
+    problems.error([key], 'bad-url', `${subject} has no valid port`, hint)
   } else kindNamed(kind).validate?.(locateTargets(written, atService(service)), problems)
 }
 

@@ -56,3 +56,18 @@ void t.test('a relative target is rejected without a service or a port', async t
   t.throws(() => checkFromApi({ Name: 'c', TCP: true, Interval: '1s' }, limits), /requires a service with a port/)
   t.throws(() => serviceFromApi({ Name: 'a', Check: { TCP: true, Interval: '1s' } }, limits), /requires a service with/)
 })
+
+void t.test('a mistake in a relative target gets a hint at the right form', async t => {
+  for (const [target, hint] of [
+    [{ http: 'health' }, 'write "/health"'],
+    [{ http: 'api/v1/ready' }, 'write "/api/v1/ready"'],
+    [{ http: 'localhost/health' }, 'write "http://localhost/health"'],
+    [{ http: 'https:///:8443/health' }, 'a whole URL for HTTPS on another port'],
+    [{ http: ':99999/health' }, 'a port up to 65535'],
+    [{ http: '/health', tls: true }, '"https:///health"'],
+    [{ tcp: false }, 'remove the key'],
+  ] as const) {
+    const text = JSON.stringify({ service: { name: 'a', port: 80, check: { interval: '1s', ...target } } })
+    t.match(validateText('a.json', text, 'json').diagnostics, [{ hint }], text)
+  }
+})
