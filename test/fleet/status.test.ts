@@ -43,6 +43,16 @@ Backups   the last snapshot is 41m old
   )
 })
 
+t.test('the status always says that an agent has more problems than it reports', async t => {
+  const { join, report, status } = await newFleet(t)
+  await join('web1')
+  report(
+    'web1',
+    Array.from({ length: 50 }, (_, i) => ({ code: 'advisory-failing', subject: `check "c${i}"` })),
+  )
+  t.match(statusLines(await status()), /web1 +warning: it has more problems than a report holds\nServices/)
+})
+
 t.test('the example in the manual is the output for such a fleet', async t => {
   const { catalog, clock, responses, join, report, instance, status } = await newFleet(t)
   await catalog.execute(membersFailed([idOf('s2')], hours(1), clock.now() - 240_000))

@@ -39,15 +39,27 @@ const problemsOfChecks =
       serviceId === ''
         ? ({ resource: 'node', name: node } as const)
         : ({ resource: 'service', name: serviceName } as const)
-    return list()
-      .filter(({ check }) => authorizer.allows(permissionFor(check).resource, 'read', permissionFor(check).name))
-      .slice(0, maxListedChecks)
-      .map(({ check, ...details }) => ({
+    const visible = list().filter(({ check }) =>
+      authorizer.allows(permissionFor(check).resource, 'read', permissionFor(check).name),
+    )
+    const listed = visible.slice(0, maxListedChecks).map(({ check, ...details }): Problem => ({
+      code,
+      subject: `check ${JSON.stringify(check.id)}`,
+      ...details,
+      visibility: () => ({ requires: [permissionFor(check)] }),
+    }))
+    const rest = visible.slice(maxListedChecks)
+    if (rest.length === 0) return listed
+    return [
+      ...listed,
+      {
         code,
-        subject: `check ${JSON.stringify(check.id)}`,
-        ...details,
-        visibility: () => ({ requires: [permissionFor(check)] }),
-      }))
+        subject: 'checks',
+        cause: `this problem also applies to ${count(rest.length, 'other check')}`,
+        remedy: '"muster checks" lists all checks',
+        visibility: () => ({ requires: rest.map(({ check }) => permissionFor(check)) }),
+      },
+    ]
   }
 
 export const advisoryProblems = (agent: Pick<Agent, 'failingAdvisoryChecks' | 'settings'>): ProblemSource =>

@@ -20,16 +20,17 @@ export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = 
   const more = (all: number): readonly string[] =>
     all > maxRows ? [`and ${all - maxRows} more; see -format=json`] : []
   const rows = (groups: readonly AgentGroup[]): readonly string[] => {
-    const cells = groups
-      .slice(0, maxRows)
-      .map(({ Nodes, Message, Since }) => [
-        nodesText(Nodes),
-        Since === undefined ? Message : `${Message}, since ${shortAge(Since, Time)}`,
-      ])
+    // Without this row, the count of the others would seem complete.
+    const isTruncation = ({ Code }: AgentGroup): boolean => Code === 'report-truncated'
+    const reported = groups.filter(one => !isTruncation(one))
+    const cells = [...reported.slice(0, maxRows), ...groups.filter(isTruncation)].map(({ Nodes, Message, Since }) => [
+      nodesText(Nodes),
+      Since === undefined ? Message : `${Message}, since ${shortAge(Since, Time)}`,
+    ])
     const lines = table(cells, { width: width === Infinity ? undefined : room - 2 })
       .split('\n')
       .slice(0, -1)
-    return [...lines, ...more(groups.length)].map(line => `  ${line}`)
+    return [...lines, ...more(reported.length)].map(line => `  ${line}`)
   }
   const left = Agents.Left.length === 0 ? [] : [{ Code: 'left', Nodes: Agents.Left, Message: 'left the cluster' }]
   const inFiles = Problems.filter(({ AffectsFiles }) => AffectsFiles)
