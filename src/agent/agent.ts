@@ -16,7 +16,6 @@ import type {
   AgentApi,
   AliasFailure,
   DeregisterOptions,
-  HealthReads,
   LocalCheck,
   LocalService,
   Override,
@@ -74,7 +73,7 @@ export class Agent implements AgentApi {
   get settings(): Settings {
     return this.#components.reloader.settings
   }
-  get health(): HealthReads {
+  get health(): AgentApi['health'] {
     return this.#components.health
   }
   get declared(): Declared {

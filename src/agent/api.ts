@@ -186,7 +186,7 @@ export interface ServiceRegistration {
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
   readonly nodeId: string
-  readonly health: HealthReads
+  readonly health: HealthReads & { isWithheld(checkId: string): boolean }
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
   readonly lastReload: ReloadReport

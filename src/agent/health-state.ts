@@ -83,6 +83,10 @@ export class HealthState implements WatchedHealth {
     return serviceId => ofNode !== 'critical' && (serviceId === '' || this.#statusOf(serviceId) !== 'critical')
   }
 
+  isWithheld(checkId: string): boolean {
+    return this.#withheld.has(checkId)
+  }
+
   /** Call it before the local state gets the check, or loses the checks that it replaces. */
   withhold({ id, serviceId }: CheckDefinition, cause: Cause): void {
     const previous = this.#withheld.get(id)?.serviceId ?? serviceId

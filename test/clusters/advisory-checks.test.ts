@@ -1,5 +1,7 @@
+import { createServer, type ServerResponse } from 'node:http'
 import path from 'node:path'
 import t from 'tap'
+import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
 import {
   addMachine,
@@ -47,10 +49,10 @@ void t.test('a failing advisory check is reported, and removes nothing', async t
   t.strictSame(idsOf(await read(server, '/v1/health/node/c1')), ['alias', 'serfHealth'])
   t.equal((await client.api('/v1/agent/health/service/id/web', { headers })).status, 200)
 
-  t.match(
-    (await asOperator(client, 'checks', '-state=critical')).out,
-    /^c1 +- +disk \(advisory\) +critical .*refused$/m,
-  )
+  for (const machine of [client, server]) {
+    const { out } = await asOperator(machine, 'checks', '-state=critical', '-filter=ServiceID == ""')
+    t.match(out, /^Node .*\nc1 +- +disk \(advisory\) +critical .*refused\n$/)
+  }
   t.match((await asOperator(client, 'services')).out, /^web +web .* passing /m)
   t.match(await client.cli('check', path.join(client.conf, 'web.json')), {
     code: 0,
@@ -96,3 +98,26 @@ void t.test(
     t.equal(await put('catalog/register', external), 400)
   },
 )
+
+void t.test('the commands show that a withheld check has not run yet, and do not count it', async t => {
+  const { cluster, server } = await startFirstServer(t)
+  const client = await addMachine(cluster, 'c1', { token: await createJoinToken(server) })
+  const waiting: ServerResponse[] = []
+  const port = await listening(
+    t,
+    createServer((_, response) => waiting.push(response)),
+  )
+  client.write('web.json', { service: { name: 'web' }, discard_check_output: true })
+  await client.start()
+  await until('the service is in the catalog', async () => (await instances(server)).length === 1)
+  client.write('slow.json', {
+    check: { name: 'slow', http: `http://127.0.0.1:${port}/`, interval: '1h', timeout: '1h' },
+  })
+  const response = await until('the check runs', () => waiting.pop())
+  t.match((await asOperator(client, 'checks', '-state=critical')).out, /slow +critical .* has not run yet/)
+  t.match((await asOperator(client, 'services')).out, /^web +web .* passing /m)
+  response.writeHead(500).end()
+  await until('the result counts', async () =>
+    /^web +web .* critical /m.test((await asOperator(client, 'services')).out),
+  )
+})

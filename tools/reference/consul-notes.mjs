@@ -49,7 +49,7 @@ export const endpointNotes = {
     "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; with `reject_api_overrides`, the status is then [409](reloading.md#overrides); `?node=` forwards the request to that node's agent",
   '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/checks':
-    'each entry also reports its source and the time of its last status change (`StatusSince`); an advisory check has `Advisory: true`, and does not count towards health',
+    'each entry also reports its source and the time of its last status change (`StatusSince`); a check with `Advisory: true` or `Withheld: true` does not count towards health',
   '/v1/agent/check/register': aliasPermissionNote,
   '/v1/agent/check/deregister/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/join/*': 'a single server with no configured role becomes a client agent of the cluster that it joins',

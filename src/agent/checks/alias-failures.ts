@@ -13,7 +13,7 @@ export const noData = (node: string): Failure => ({
 })
 
 export const invalidToken = (node: string): Failure => ({
-  cause: `cannot read the node ${JSON.stringify(node)}: the token of the check was deleted or has expired`,
+  cause: `cannot read the node ${JSON.stringify(node)}: the token of the check is mistyped, was deleted or has expired`,
   remedy: 'give the check a valid "token"; if it has none, run "muster acl agent-tokens"',
 })
 
@@ -26,7 +26,7 @@ export function deniedRead({ node, service }: AliasTarget, state: NodeState): Fa
     }
   const { accessor } = state
   return {
-    cause: `permission denied: the token of the check lacks node:read on ${name}`,
+    cause: `permission denied: the token of the check lacks node:read on ${name}, or no node has that name`,
     remedy:
       accessor === undefined || isUuid(node)
         ? 'give the check a "token" that has node:read on the name of that node'

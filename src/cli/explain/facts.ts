@@ -7,7 +7,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
-import type { CheckRow } from '../services/check-lines.js'
+import { countsTowardsHealth, type CheckRow } from '../services/check-lines.js'
 import { readNodeAddress, type ServiceAddresses } from '../services/service-address.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { declarationNotes, readQuery, withQueryToken } from './declarations.js'
@@ -235,7 +235,7 @@ async function describeInstances(
   const denialOf = (id: string) =>
     denials.find(({ Kind, ID }) => (Kind === 'check' ? checks[ID]?.ServiceID : Kind === 'service' && ID) === id)
   const checksOf = (id: string) =>
-    localChecks.filter(({ ServiceID, Advisory }) => Advisory !== true && [id, ''].includes(ServiceID))
+    localChecks.filter(check => countsTowardsHealth(check) && [id, ''].includes(check.ServiceID))
   const pending = byKey(Instances)
   let lookups = 0
   const listed = await mapConcurrently(health, concurrency, async (row): Promise<InstanceFacts> => {

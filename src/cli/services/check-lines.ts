@@ -15,13 +15,19 @@ export interface CheckRow {
   readonly StatusSince?: string
   /** Only an agent has such a check, and it does not count towards health. */
   readonly Advisory?: true
+  /** A file has added the check, which counts from its first result. Only its agent has it until then. */
+  readonly Withheld?: true
 }
+
+export const countsTowardsHealth = ({ Advisory, Withheld }: CheckRow): boolean => Advisory !== true && Withheld !== true
 
 export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)
 
 /** Returns the reason for a maintenance marker, or the masked output for any other check. */
-export const checkText = (check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output'>): string =>
-  isMaintenance(check) ? check.Notes : withoutRequestSecrets(check.Output)
+export function checkText(check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output' | 'Withheld'>): string {
+  if (check.Withheld === true) return 'has not run yet, and counts from its first result'
+  return isMaintenance(check) ? check.Notes : withoutRequestSecrets(check.Output)
+}
 
 const units = [
   ['d', 86_400],

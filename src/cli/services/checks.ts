@@ -2,7 +2,8 @@ import { firstLine } from '../../lib/text/first-line.js'
 import { MusterError } from '../../lib/errors.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { age, checkText, type CheckRow } from './check-lines.js'
+import { readFailingAdvisoryChecks } from './advisory-checks.js'
+import { age, checkText, countsTowardsHealth, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
@@ -16,7 +17,7 @@ const statusColumn = 3
 export const command: CliCommand = {
   usage: 'checks [options]',
   description:
-    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output. Unless you name a datacenter, it adds the advisory checks of this agent, which are not in the catalog. Without a token, it adds all checks of this agent if ACLs hide them in the catalog or no server responds.',
+    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output. It adds the advisory checks of this agent, and the failing ones of the agents that the token may read. Without a token, it adds all checks of this agent if ACLs hide them in the catalog or no server responds.',
   examples: [
     ['muster checks', 'all checks'],
     ['muster checks -state=critical', 'only critical checks'],
@@ -62,14 +63,20 @@ export const command: CliCommand = {
       }
       throw error
     })
-    const keys = new Set(listed.map(sortKey))
-    const own = client.datacenter === '' ? await ownChecks(client, state, filter) : []
-    const advisory = own.filter(({ Advisory }) => Advisory === true)
-    const isAdded = (check: CheckRow): boolean => check.Advisory !== true && !keys.has(sortKey(check))
-    const added = hidden === undefined || client.hasToken ? [] : own.filter(isAdded)
-    print([...listed, ...added, ...advisory])
-    if (added.length > 0) io.err(`The checks of other nodes may be missing: ${hidden}\n`)
-    else if (listed.length === 0 && (advisory.length === 0 || hidden !== undefined))
+    const [own, advisory] = await Promise.all([
+      client.datacenter === '' ? ownChecks(client, state, filter) : [],
+      state === 'passing' ? [] : readFailingAdvisoryChecks(client, filter, io),
+    ])
+    const showsOwn = hidden !== undefined && !client.hasToken
+    const others = [
+      ...own.filter(check => showsOwn || !countsTowardsHealth(check)),
+      ...advisory.filter(hasState(state)),
+    ]
+    const all = [...new Map([...others, ...listed].map(check => [sortKey(check), check])).values()]
+    print(all)
+    if (hidden !== undefined && all.length > listed.length)
+      io.err(`The checks of other nodes may be missing: ${hidden}\n`)
+    else if (all.length === 0)
       reportEmpty(io, hidden, !json && (state === 'any' ? 'There are no checks.' : `No check is ${state}.`))
     return 0
   },
@@ -82,8 +89,13 @@ const isServerError = (error: unknown): boolean =>
 async function ownChecks(client: ApiClient, state: string, filter: string | undefined): Promise<readonly CheckRow[]> {
   const { status, body } = await client.request('GET', '/v1/agent/checks', { filter })
   const checks = status === 200 ? Object.values(JSON.parse(body) as Record<string, CheckRow>) : []
-  return checks.filter(({ Status }) => state === 'any' || Status === state)
+  return checks.filter(hasState(state))
 }
+
+const hasState =
+  (state: string) =>
+  ({ Status }: CheckRow): boolean =>
+    state === 'any' || Status === state
 
 const advisoryNote = ({ Advisory }: CheckRow): string => (Advisory === true ? ' (advisory)' : '')
 

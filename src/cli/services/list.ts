@@ -1,7 +1,7 @@
 import { grouped } from '../../lib/data/grouped.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
-import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
+import { checkText, countsTowardsHealth, isMaintenance, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
@@ -108,7 +108,7 @@ const deniedStatus = (denial: Denial | undefined): ServiceStatus | undefined =>
  * outranks critical checks because an operator requested it. A service without checks is passing.
  */
 export function serviceStatusOf(id: string, checks: readonly CheckRow[]): ServiceStatus {
-  const relevant = checks.filter(({ ServiceID, Advisory }) => Advisory !== true && [id, ''].includes(ServiceID))
+  const relevant = checks.filter(check => countsTowardsHealth(check) && [id, ''].includes(check.ServiceID))
   const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
   const [worst] = relevant.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
   if (worst === undefined || rank(worst) <= 0) return { Status: 'passing', Reason: '' }

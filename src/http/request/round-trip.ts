@@ -9,7 +9,7 @@ import type { SecretValues } from '../../lib/text/secret-values.js'
  */
 
 const serviceState = ['Origin', 'OriginAccessor', 'Service', 'ContentHash', 'Datacenter']
-const checkState = ['Origin', 'StatusSince', 'Node', 'Output', 'ServiceName', 'ServiceTags', 'Type']
+const checkState = ['Origin', 'StatusSince', 'Node', 'Output', 'ServiceName', 'ServiceTags', 'Type', 'Withheld']
 /** The writable fields that a read of a check returns. None of them says what to check. */
 const checkFields = [
   'ID',

@@ -16,7 +16,11 @@ export const alias: KindOf<AliasOptions> = {
   targets: ['alias_service', 'alias_node'],
   example: { alias_service: 'shop' },
   keys: {
-    alias_service: { value: 'text', description: 'Mirror the health of this service.', api: ['AliasService'] },
+    alias_service: {
+      value: 'text',
+      description: 'Mirror the health of the service with this ID, on this node or on `alias_node`.',
+      api: ['AliasService'],
+    },
     alias_node: {
       value: 'text',
       description: 'Mirror the health of the given node, or of `alias_service` on it.',

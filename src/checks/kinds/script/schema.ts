@@ -15,7 +15,7 @@ const noArgs: readonly never[] = Object.freeze([])
 export const script: KindOf<ScriptOptions> = {
   name: 'script',
   targets: ['args'],
-  example: { args: ['sh', '-c', "df / | awk 'NR==2 {exit ($5+0 > 90)}'"], interval: '1m', advisory: true },
+  example: { args: ['sh', '-c', "df / | awk 'NR==2 {print $5; exit ($5+0 > 90)}'"], interval: '1m', advisory: true },
   keys: {
     args: {
       value: 'texts',

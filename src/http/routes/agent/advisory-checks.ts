@@ -1,20 +1,23 @@
 import { isAdvisory } from '../../../agent/index.js'
 import type { RouteDeps } from '../../deps.js'
+import { filter } from '../../parameters.js'
+import { itemFilter } from '../../reads/item-filter.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
 import { agentCheckJson } from '../../serializers/agent-json.js'
 
 /** `/v1/agent/advisory-checks`: the checks that only their agent has, since they are not in the catalog. */
-export const agentAdvisoryCheckRoutes = ({ agent, settings }: RouteDeps): readonly Route[] => [
+export const agentAdvisoryCheckRoutes = ({ agent, settings, filterWork }: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/advisory-checks',
     accepts: 'own-node',
     GET: {
       summary: 'List the advisory checks of an agent',
       details: 'Each entry is in the format of `/v1/agent/checks`.',
+      parameters: filter,
       requires: 'nothing',
       filtersBy: ['node', 'service'],
-      handler: ({ caller: { authorizer } }) => {
+      handler: async ({ caller: { authorizer }, query }) => {
         const { nodeName } = settings()
         const visible = [...agent.checks().values()]
           .filter(isAdvisory)
@@ -23,7 +26,14 @@ export const agentAdvisoryCheckRoutes = ({ agent, settings }: RouteDeps): readon
               ? authorizer.allows('node', 'read', nodeName)
               : authorizer.allows('service', 'read', serviceName),
           )
-        return json(visible.map(check => agentCheckJson(check, nodeName, agent.expansion.secrets)))
+        const entries = visible.map(check => agentCheckJson(check, nodeName, agent.expansion.secrets))
+        return json(
+          (await itemFilter(query, 'check', filterWork)?.apply(
+            entries,
+            one => one,
+            () => true,
+          )) ?? entries,
+        )
       },
     },
   },

@@ -190,7 +190,10 @@ function checks({ agent, reads, settings, filterWork }: RouteDeps, request: ApiR
   return listEntries(reads, request, {
     entries: agent.checks(),
     filter: itemFilter(request.query, 'check', filterWork),
-    view: one => agentCheckJson(one, nodeName, agent.expansion.secrets),
+    view: one => ({
+      ...agentCheckJson(one, nodeName, agent.expansion.secrets),
+      ...(agent.health.isWithheld(one.id) && { Withheld: true }),
+    }),
     isVisible: ({ serviceId: id }, aclFilter) =>
       id === '' ? aclFilter.canRead('node', nodeName) : aclFilter.canRead('service', ofService(id)),
   })
