@@ -41,7 +41,7 @@ void t.test('an alias on a client agent follows another node with the token that
   client.write('web.json', { service: { name: 'web', checks: aliases } })
   await client.start()
 
-  await waitForCheck(client, 'db', /^critical: permission denied: the token of the check lacks node:read on "s1"$/)
+  await waitForCheck(client, 'db', /^critical: permission denied: the token of the check lacks node:read on "s1", /)
   const [problem] = await problemsOf(client)
   t.match(problem, { Subject: 'check "db"' })
   t.match((await asOperator(server, 'status')).code, 2)

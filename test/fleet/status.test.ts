@@ -43,7 +43,7 @@ Backups   the last snapshot is 41m old
   )
 })
 
-t.test('the status always says that an agent has more problems than it reports', async t => {
+t.test('the status always notes that an agent has more problems than it lists', async t => {
   const { join, report, status } = await newFleet(t)
   await join('web1')
   report(

@@ -80,7 +80,7 @@ function registered(): readonly { readonly path: string; readonly methods: reado
 
 // Deliberately independent of the route table, so that a new route must be classified correctly in both.
 const ownedByNode = (path: string): boolean =>
-  /^\/v1\/agent\/(?:(?:service|check)\/deregister\/|service\/maintenance\/|check\/history\/|overrides$|service\/x$)/.test(
+  /^\/v1\/agent\/(?:(?:service|check)\/deregister\/|service\/maintenance\/|check\/history\/|overrides$|advisory-checks$|service\/x$)/.test(
     path,
   )
 const ofOneAgent = (path: string): boolean =>

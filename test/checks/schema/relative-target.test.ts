@@ -57,7 +57,7 @@ void t.test('a relative target is rejected without a service or a port', async t
   t.throws(() => serviceFromApi({ Name: 'a', Check: { TCP: true, Interval: '1s' } }, limits), /requires a service with/)
 })
 
-void t.test('a mistake in a relative target gets a hint at the right form', async t => {
+void t.test('an error in a relative target gets a hint at the right form', async t => {
   for (const [target, hint] of [
     [{ http: 'health' }, 'write "/health"'],
     [{ http: 'api/v1/ready' }, 'write "/api/v1/ready"'],
