@@ -28,6 +28,8 @@ const sources: Readonly<Record<string, string>> = {
   'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
   'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
   'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
+  'Checks that are listed for each of the problems `advisory-failing`, `alias-unreadable` and `check-retained`':
+    'app/problems/check-problems maxListedChecks',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',
