@@ -11,7 +11,7 @@ export const threshold = 2
 export const otherNode = 'n2'
 
 /** A polled check's kind and the port of its target, `ttl`, or an alias of a service or of the other node. */
-export type Probe = `${'tcp' | 'http'}:${number}` | 'ttl' | `alias-${string}`
+export type Probe = `${'tcp' | 'http' | 'script'}:${number}` | 'ttl' | `alias-${string}`
 
 /** What a check may have besides its target. */
 export type Option = 'thresholds' | 'starts-passing' | 'advisory'
@@ -143,6 +143,7 @@ function targetKeys(probe: Probe): object {
   if (kind === 'ttl') return { ttl: `${ttlMs}ms` }
   if (kind === 'alias') return target === otherNode ? { alias_node: target } : { alias_service: target }
   const times = { interval: `${intervalMs}ms`, timeout: `${timeoutMs}ms` }
+  if (kind === 'script') return { ...times, args: ['probe', `127.0.0.1:${target}`] }
   return { ...times, ...(kind === 'tcp' ? { tcp: `127.0.0.1:${target}` } : { http: `http://127.0.0.1:${target}/` }) }
 }
 

@@ -2,26 +2,40 @@ import path from 'node:path'
 import { Agent, watchCatalogNode } from '../../../src/agent/index.js'
 import { createCheckRunner, type CheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
 import type { Membership } from '../../../src/cluster/index.js'
-import { ConfigSource, agentFlags, configPaths } from '../../../src/config/index.js'
+import {
+  ConfigSource,
+  agentFlags,
+  configPaths,
+  type ConfigLoad,
+  type Diagnostic,
+  type LastGoodStore,
+} from '../../../src/config/index.js'
 import { pause } from '../../../src/lib/async/pause.js'
-import { parseFlags } from '../../../src/lib/process/flags.js'
+import { parseFlags, type ParsedFlags } from '../../../src/lib/process/flags.js'
 import { plainTls } from '../../checks/definition.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { seeded } from '../../support/seeded.js'
 import type { SteppedClock } from './clock.js'
 import { Disk } from './disk.js'
-import { settingsContent, settingsFile } from './edits.js'
+import { writeFirstFiles } from './edits.js'
 import { FakeEngine } from './engine.js'
 import { probeOf, timeoutMs } from './entries.js'
+import { variables } from './items.js'
 import { memoryPersistence } from './memory-persistence.js'
 import { nodeName, type Servers } from './servers.js'
-import type { StepOf } from './steps.js'
+import { namedFile, type Setup, type StepOf } from './steps.js'
 
 /** The start or the result of a check's run. */
 export interface ProbeEvent {
   readonly probe: string
   readonly status: 'started' | 'passing' | 'critical'
+}
+
+export class StartRejected extends Error {
+  constructor(readonly diagnostics: readonly Diagnostic[]) {
+    super(`the agent may not start: ${JSON.stringify(diagnostics)}`)
+  }
 }
 
 /** The agent needs only the size of its cluster. */
@@ -40,44 +54,43 @@ export class Machine {
   dataDir = new Map<string, string>()
   boots = 1
   readonly #random = seeded(1)
+  #autoReload = true
 
   constructor(
     readonly root: string,
     readonly clock: SteppedClock,
     readonly servers: Servers,
+    setup: Setup,
   ) {
-    this.disk = new Disk(root, clock)
-    this.disk.write(settingsFile, settingsContent(false), {})
+    this.disk = new Disk(root, clock, setup)
+    writeFirstFiles(this.disk)
   }
 
-  /** Wires an agent as the daemon does. */
+  /** What an agent with the same flags and without a history would load. */
+  freshLoad(): ConfigLoad {
+    return this.#createSource({ all: () => [], set: () => undefined }, () => []).load()
+  }
+
+  /**
+   * Wires an agent as the daemon does.
+   * @throws StartRejected
+   */
   createAgent(autoReload: boolean): Agent {
-    const flags = parseFlags(agentFlags, [
-      `-config-dir=${this.disk.conf}`,
-      `-data-dir=${path.join(this.root, 'data')}`,
-      `-node=${nodeName}`,
-      '-bind=127.0.0.1',
-      '-retry-join=127.0.0.1',
-      ...(autoReload ? [] : ['-hcl', 'auto_reload_config = false']),
-    ])
+    this.#autoReload = autoReload
     const persistence = memoryPersistence(this.dataDir)
     const created: { agent?: Agent } = {}
-    const source = new ConfigSource({
-      paths: configPaths(flags),
-      flags,
-      hostname: 'host',
-      lastGood: persistence.lastGood,
-      knownServices: () => created.agent?.knownServices() ?? persistence.restore().services.map(({ id }) => id),
-    })
+    const source = this.#createSource(
+      persistence.lastGood,
+      () => created.agent?.knownServices() ?? persistence.restore().services.map(({ id }) => id),
+    )
     const load = source.load()
-    if (load.settings === undefined || !load.mayStart)
-      throw new Error(`the agent may not start: ${JSON.stringify(load.diagnostics)}`)
+    if (load.settings === undefined || !load.mayStart) throw new StartRejected(load.diagnostics)
     return (created.agent = new Agent({
       settings: load.settings,
       nodeId: '11111111-2222-4333-8444-555555555555',
       initial: { load, at: this.clock.now(), took: 0 },
       source,
-      configPaths: configPaths(flags),
+      configPaths: configPaths(this.#flags()),
       readsAnyName: false,
       watchNode: watchCatalogNode(this.servers.catalog),
       target: this.servers.target,
@@ -94,6 +107,33 @@ export class Machine {
       metrics: new RecordingMetrics(),
       stop: () => undefined,
     }))
+  }
+
+  #flags(): ParsedFlags {
+    const { hasSeveralPaths, isServer } = this.disk.setup
+    const morePaths = [`-config-dir=${path.join(this.root, 'more')}`, `-config-file=${this.disk.pathOf(namedFile)}`]
+    return parseFlags(agentFlags, [
+      `-config-dir=${path.join(this.root, 'conf')}`,
+      ...(hasSeveralPaths ? morePaths : []),
+      `-data-dir=${path.join(this.root, 'data')}`,
+      `-node=${nodeName}`,
+      '-bind=127.0.0.1',
+      '-retry-join=127.0.0.1',
+      ...(isServer ? ['-server'] : []),
+      ...(this.#autoReload ? [] : ['-hcl', 'auto_reload_config = false']),
+    ])
+  }
+
+  #createSource(lastGood: LastGoodStore, knownServices: () => Iterable<string>): ConfigSource {
+    const flags = this.#flags()
+    return new ConfigSource({
+      paths: configPaths(flags),
+      flags,
+      hostname: 'host',
+      lastGood,
+      knownServices,
+      ...(this.disk.setup.expandsEnv && { expandFrom: variables }),
+    })
   }
 
   #createRunner(deps: Omit<RunnerDependencies, 'tls'>): CheckRunner {

@@ -4,14 +4,15 @@ import JSON5 from 'json5'
 import type { Agent } from '../../../src/agent/index.js'
 import { errorCode, errorMessage } from '../../../src/lib/errors.js'
 import { SteppedClock } from './clock.js'
-import { editFiles } from './edits.js'
+import { editFiles, restoreRequiredFiles } from './edits.js'
 import { describe } from './entries.js'
-import { Machine } from './machine.js'
+import { Machine, StartRejected } from './machine.js'
 import { mayBeRejected, sendRequest } from './requests.js'
 import { CatalogRules } from './rules/catalog.js'
 import { EntryRules } from './rules/entries.js'
 import { FileRules } from './rules/files.js'
 import { verifyPlan, verifyReport } from './rules/reports.js'
+import { SettingRules, verifyRejectedStart } from './rules/settings.js'
 import { verifySettled } from './rules/settled.js'
 import { StatusRules } from './rules/statuses.js'
 import { ThresholdRules } from './rules/thresholds.js'
@@ -26,10 +27,14 @@ const forbiddenLog = /^repaired a difference|^a reload failed/
 
 type Trace = (line: string) => void
 
+const isSameList = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+  a.length === b.length && a.every((one, index) => one === b[index])
+
 /** Runs steps on a new machine below `directory`, and rejects at the first violation of a rule. */
 export async function runSteps(directory: string, steps: readonly Step[], trace?: Trace): Promise<void> {
   const clock = new SteppedClock()
-  const machine = new Machine(fs.mkdtempSync(path.join(directory, 'run-')), clock, await Servers.open(clock))
+  const setup = steps[0]?.do === 'set-up' ? steps[0] : {}
+  const machine = new Machine(fs.mkdtempSync(path.join(directory, 'run-')), clock, await Servers.open(clock), setup)
   const run = new Run(machine, trace)
   try {
     await run.start('reboot')
@@ -40,6 +45,10 @@ export async function runSteps(directory: string, steps: readonly Step[], trace?
     }
     machine.servers.state = 'up'
     await run.settle()
+  } catch (error) {
+    if (!(error instanceof StartRejected)) throw error
+    // The sequence ends here.
+    verifyRejectedStart(error, machine.disk)
   } finally {
     await run.stop()
     await machine.servers.close()
@@ -52,6 +61,7 @@ class Run {
   readonly #machine: Machine
   readonly #trace: Trace | undefined
   readonly #files: FileRules
+  readonly #settings: SettingRules
   readonly #entries = new EntryRules()
   readonly #statuses = new StatusRules()
   readonly #thresholds = new ThresholdRules()
@@ -68,11 +78,13 @@ class Run {
     this.#machine = machine
     this.#trace = trace
     this.#files = new FileRules(machine.disk)
+    this.#settings = new SettingRules(machine.disk)
     this.#catalog = new CatalogRules(machine.servers)
     this.#agent = machine.createAgent(true)
     this.#last = this.#snapshot()
     machine.disk.onChange = change => {
       this.#files.edited(change, machine.clock.monotonic(), this.#last)
+      this.#settings.edited(change)
       if (change.after !== undefined) this.#entries.saved(change.file, machine.clock.monotonic(), this.#last)
     }
   }
@@ -112,6 +124,16 @@ class Run {
       case 'servers':
         servers.state = step.are
         return
+      case 'set-up':
+        return
+      case 'revision':
+        disk.writeRevision(step)
+        return
+      case 'referenced-file':
+        disk.writeValue(step.is === 'changed')
+        return
+      case 'plan':
+        return this.#plan()
       case 'reload':
         return this.#reload()
       case 'restart':
@@ -149,7 +171,11 @@ class Run {
     for (let i = 0; i < 10 && isWaiting(); i++) await this.wait(1000)
     this.#pending.push(this.#snapshot())
     this.#verify()
-    verifySettled(this.#agent, this.#machine, this.#last, this.#entries)
+    verifySettled(this.#agent, this.#machine, this.#last, {
+      records: this.#entries,
+      files: this.#files,
+      settings: this.#settings,
+    })
   }
 
   /** Does not wait for the response, so the next step may overlap with a slow sync. */
@@ -165,6 +191,22 @@ class Run {
     })
     await this.#idle()
     this.#verify()
+  }
+
+  /** The other rules notice if a plan has consumed an edit or ended a delay. */
+  async #plan(): Promise<void> {
+    const { dataDir } = this.#machine
+    const agent = this.#agent
+    const state = () => [agent.lastReload, agent.settings, ...this.#objects(), ...dataDir.values()]
+    await this.#idle()
+    const before = state()
+    let turns = 0
+    await this.#finish(agent.plan(), () => {
+      turns++
+      this.#verify()
+    })
+    // A plan waits for the reload in progress, and timers run meanwhile.
+    if (turns === 1 && !isSameList(before, state())) violated('plan', 'a plan has changed the agent or its data')
   }
 
   async #reload(): Promise<void> {
@@ -189,6 +231,7 @@ class Run {
     for (const end = machine.clock.monotonic() + downMs; machine.clock.runNext(end);) await this.#idle()
     if (after === 'reboot') machine.boots++
     this.#pending.length = 0
+    restoreRequiredFiles(machine.disk)
     this.#agent = machine.createAgent(withoutAutoReload !== true)
     await this.start(after === 'reboot' ? 'reboot' : 'restart')
   }
@@ -231,9 +274,7 @@ class Run {
 
   #verify(): void {
     const { log, probeEvents } = this.#machine
-    const objects = this.#objects()
-    const isSame = objects.length === this.#seen.length && objects.every((one, index) => one === this.#seen[index])
-    if (!isSame || probeEvents.length > 0) this.#pending.push(this.#snapshot())
+    if (!isSameList(this.#objects(), this.#seen) || probeEvents.length > 0) this.#pending.push(this.#snapshot())
     if (this.#trace !== undefined) this.#describePending().forEach(this.#trace)
     for (const error of this.#errors.splice(0)) violated('error', errorMessage(error))
     for (const { message, fields } of log.lines.splice(0))
@@ -242,6 +283,7 @@ class Run {
       const before = this.#last
       this.#last = now
       this.#files.verify(before, now)
+      this.#settings.verify(before, now)
       this.#entries.verify(before, now)
       this.#statuses.verify(before, now)
       this.#thresholds.verify(before, now)

@@ -1,5 +1,5 @@
 import fc from '../../support/fast-check.js'
-import { stepKinds, type Step } from './steps.js'
+import { declareMany, manyKinds, setupStep, stepKinds, type Step } from './steps.js'
 
 export const sequenceLength = 50
 
@@ -18,11 +18,15 @@ const valueOf = (drawn: readonly Drawn[]): fc.Value<readonly Step[]> =>
 class Sequences extends fc.Arbitrary<readonly Step[]> {
   generate(random: fc.Random): fc.Value<readonly Step[]> {
     // Each sequence favors other kinds of steps, so that rare kinds meet more often.
-    const kinds = stepKinds.map(kind => ({ ...kind, weight: kind.weight * (random.nextInt(0, 3) === 0 ? 5 : 1) }))
-    const arbitrary = fc.oneof(...kinds)
-    return valueOf(
-      Array.from({ length: sequenceLength }, () => ({ arbitrary, step: arbitrary.generate(random, undefined) })),
-    )
+    const hasMany = random.nextInt(0, 11) === 0
+    const kinds = [...stepKinds, ...(hasMany ? manyKinds : [])].map(kind => ({
+      ...kind,
+      weight: kind.weight * (random.nextInt(0, 3) === 0 ? 5 : 1),
+    }))
+    const anyStep = fc.oneof(...kinds)
+    const arbitraries: fc.Arbitrary<Step>[] = [setupStep, ...(hasMany ? [declareMany.arbitrary] : [])]
+    while (arbitraries.length < sequenceLength) arbitraries.push(anyStep)
+    return valueOf(arbitraries.map(arbitrary => ({ arbitrary, step: arbitrary.generate(random, undefined) })))
   }
 
   canShrinkWithoutContext(_value: unknown): _value is readonly Step[] {

@@ -1,8 +1,9 @@
-import path from 'node:path'
 import type { Agent, ReloadReport } from '../../../src/agent/index.js'
-import type { Declared, LoadedFile } from '../../../src/config/index.js'
+import type { LoadedFile } from '../../../src/config/index.js'
+import type { Disk } from './disk.js'
 import type { FakeContainer } from './engine.js'
 import { byId, byKey, keyOf, markerOf, readCheck, readService, type Check, type Service } from './entries.js'
+import { readItems, readSettings, settingKeys, type Item, type SettingValues } from './items.js'
 import type { Machine, ProbeEvent } from './machine.js'
 
 interface InFile {
@@ -13,6 +14,8 @@ interface InFile {
 export interface Declarations {
   readonly services: ReadonlyMap<string, Service & InFile>
   readonly checks: ReadonlyMap<string, Check & InFile & { readonly isInside: boolean }>
+  /** Includes the settings that a file states. */
+  readonly items: readonly (Item & InFile)[]
 }
 
 export interface RunningService extends Service {
@@ -28,6 +31,7 @@ export interface RunningCheck extends Check {
   readonly status: string
   /** Not for TTL checks. */
   readonly hasResult: boolean
+  readonly outputMaxSize: number | undefined
 }
 
 /** What an agent shows at one moment, and what has happened since the previous snapshot. */
@@ -38,7 +42,15 @@ export interface Snapshot {
   readonly services: ReadonlyMap<string, RunningService>
   readonly checks: ReadonlyMap<string, RunningCheck>
   readonly declared: Declarations
-  readonly files: readonly LoadedFile[]
+  readonly files: readonly (LoadedFile & { readonly name: string })[]
+  /** The files whose removals are delayed. */
+  readonly waiting: readonly string[]
+  /** By the path of the directory. */
+  readonly revisions: ReadonlyMap<string, string>
+  readonly settings: SettingValues
+  /** Includes the settings that wait for a restart. */
+  readonly configured: SettingValues
+  readonly areSettingsRejected: boolean
   readonly containers: ReadonlyMap<string, FakeContainer>
   readonly rejectsOverrides: boolean
   readonly probeEvents: readonly ProbeEvent[]
@@ -55,7 +67,7 @@ export type Request =
   | { readonly do: 'register-check'; readonly check: Check }
   | { readonly do: 'deregister' | 'deregister-check' | 'pass-ttl'; readonly id: string }
 
-export function takeSnapshot(agent: Agent, { clock, engine, probeEvents, reaped }: Machine): Snapshot {
+export function takeSnapshot(agent: Agent, { clock, disk, engine, probeEvents, reaped }: Machine): Snapshot {
   const services = [...agent.services().values()].map(({ definition, origin }) => ({
     ...readService(definition),
     source: origin.source.name,
@@ -68,14 +80,21 @@ export function takeSnapshot(agent: Agent, { clock, engine, probeEvents, reaped 
     name,
     status,
     hasResult: output !== '',
+    outputMaxSize: definition?.outputMaxSize,
   }))
+  const configured = readSettings(agent.configuredSettings ?? agent.settings)
   return {
     at: clock.monotonic(),
     isReady: agent.readiness().ready,
     services: byId(services),
     checks: byId(checks),
-    declared: declarationsOf(agent.declared),
-    files: agent.files,
+    declared: declarationsOf(agent, disk, configured),
+    files: agent.files.map(file => ({ ...file, name: disk.nameOf(file.path) })),
+    waiting: agent.lastReload.removalsWait.map(file => disk.nameOf(file)),
+    revisions: new Map(agent.revisionFiles.map(({ directory, revision }) => [directory, revision])),
+    settings: readSettings(agent.settings),
+    configured,
+    areSettingsRejected: agent.lastReload.outcome === 'refused',
     containers: engine.inspected,
     rejectsOverrides: agent.settings.rejectApiOverrides,
     probeEvents: probeEvents.splice(0),
@@ -83,18 +102,28 @@ export function takeSnapshot(agent: Agent, { clock, engine, probeEvents, reaped 
   }
 }
 
-function declarationsOf(declared: Declared): Declarations {
+function declarationsOf(agent: Agent, disk: Disk, configured: SettingValues): Declarations {
+  const { declared } = agent
   const services = [...declared.services.values()].map(({ definition, origin }) => ({
     ...readService(definition),
-    file: path.basename(origin.file),
+    file: disk.nameOf(origin.file),
   }))
   const standalone = [...declared.checks.values()].map(({ definition, origin }) => ({
     ...readCheck(definition),
-    file: path.basename(origin.file),
+    file: disk.nameOf(origin.file),
     isInside: false,
   }))
   const inside = services.flatMap(({ checks, file }) => checks.map(check => ({ ...check, file, isInside: true })))
-  return { services: byId(services), checks: byId([...inside, ...standalone]) }
+  const settings = Object.keys(settingKeys).flatMap(id => {
+    const origin = agent.settingOrigin(id)
+    return origin === undefined ? [] : { id, value: configured[id] ?? '', origin }
+  })
+  const items = [...readItems(declared), ...settings].map(({ id, value, origin }) => ({
+    id,
+    value,
+    file: disk.nameOf(origin.file),
+  }))
+  return { services: byId(services), checks: byId([...inside, ...standalone]), items }
 }
 
 export const checksOf = ({ checks }: Snapshot, service: string): readonly RunningCheck[] =>

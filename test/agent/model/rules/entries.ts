@@ -166,7 +166,7 @@ export class EntryRules {
     }
     if (isFullLoad(now) || now.rejectsOverrides > before.rejectsOverrides) return true
     if (describeWithChecks(old) !== describeWithChecks(declared)) return true
-    const wasRejected = before.files.some(({ path, state }) => path.endsWith(declared.file) && state !== 'applied')
+    const wasRejected = before.files.some(({ name, state }) => name === declared.file && state !== 'applied')
     const mayBeRead =
       wasRejected || old?.file !== declared.file || (this.#savedAt.get(declared.file) ?? 0) > at - readWithinMs
     return now.reload !== undefined && mayBeRead && runningAs(now, entry)?.source === 'file'

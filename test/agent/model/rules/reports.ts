@@ -21,6 +21,7 @@ export function verifyReport(before: Snapshot, now: Snapshot): void {
   if (now.reload === undefined || hasOtherCause) return
   const { changes } = now.reload
   for (const change of changes) {
+    if (change.kind !== 'service' && change.kind !== 'check') continue
     if (change.kind === 'check') {
       // It may run under another ID.
       const check = readCheck((change.op === 'remove' ? change.before : change.declared).definition)

@@ -1,31 +1,56 @@
 // Once everything has settled, each difference between the files, the agent and the catalog has a listed problem, and
 // each listed problem is true.
-import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import type { Agent, SyncDenial } from '../../../../src/agent/index.js'
 import { advisoryProblems } from '../../../../src/app/problems/check-problems.js'
 import { configProblems, overrideProblems } from '../../../../src/app/problems/config-problems.js'
 import { reapedServiceProblems, sourceProblems } from '../../../../src/app/problems/source-problems.js'
 import { deniedSyncProblems, syncLagProblems } from '../../../../src/app/problems/sync-problems.js'
 import { nodeContents } from '../../../../src/catalog/index.js'
-import { validatePaths } from '../../../../src/config/index.js'
 import type { Problem } from '../../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
-import { hashOf, noContent, type Disk } from '../disk.js'
+import { noContent, type Content, type Disk } from '../disk.js'
 import { describe, describeWithChecks, isEqual, keyOf, kindOf, otherNode, ownIdOf } from '../entries.js'
+import { describeItem, fileReference, isExclusive, isSetting, takenPort } from '../items.js'
 import type { Machine } from '../machine.js'
 import { nodeName } from '../servers.js'
 import { decidingChecksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { failuresOf, isServed } from './catalog.js'
 import type { EntryRules } from './entries.js'
-import { entriesOf, idsOf } from './files.js'
-import { violated } from './violation.js'
+import { entriesOf, idsOf, type FileRules } from './files.js'
+import { verifyFreshLoad } from './fresh-load.js'
+import { hasUnknownLevel, isSetupFile, type SettingRules } from './settings.js'
+import { untrue, violated } from './violation.js'
 
-export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, records: EntryRules): void {
+/** Warnings about files that run as they are written. */
+const harmlessKinds = ['alias-circle', 'conflicting-setting']
+
+interface History {
+  readonly records: EntryRules
+  readonly files: FileRules
+  readonly settings: SettingRules
+}
+
+export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, history: History): void {
+  const { records, files, settings } = history
+  const { disk } = machine
   const sources = [overrideProblems, reapedServiceProblems, sourceProblems, deniedSyncProblems, syncLagProblems]
   const problems = sources.flatMap(source => source(agent)(unrestrictedCaller))
-  const ofFiles = configProblems(agent, () => true)(unrestrictedCaller).filter(({ kind }) => kind !== 'alias-circle')
-  verifyFiles(machine.disk, now, ofFiles)
-  verifyValidation(machine.disk, now, ofFiles)
+  const ofFiles = configProblems(
+    agent,
+    () => true,
+  )(unrestrictedCaller).filter(({ code, kind }) => !harmlessKinds.includes(kind ?? '') && code !== 'restart-required')
+  // The agent does not watch the referenced file.
+  const mayBeStale = !files.isValueRead && disk.enabled.some(([, content]) => refersToFile(disk, content))
+  verifyFiles(disk, now, ofFiles, settings)
+  // A rejected file runs in a previous version, which may have problems of its own.
+  const ofItems = ofFiles.filter(problem => isTrueOfItems(problem, disk, now, mayBeStale))
+  const isRejected = (file: string): boolean =>
+    ofItems.some(problem => fileOf(problem, disk) === file) || settings.mayReject(file, now)
+  for (const problem of ofFiles)
+    if (!isRejected(fileOf(problem, disk)) && !isTrueOfFile(problem, disk, now)) untrue(problem)
+  verifyRevisions(disk, now)
+  if (!mayBeStale) verifyFreshLoad(agent, machine, now, ofFiles, settings)
   verifyOverrides(now, records, problems, ofFiles)
   verifyContainers(machine, now, records, problems)
   verifyAliases(machine, now)
@@ -34,26 +59,26 @@ export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, rec
     verifyCatalog(machine, now, problems, agent.syncDenials())
 }
 
-const fileOf = ({ at }: Problem): string => path.basename(at?.file ?? '')
+const fileOf = ({ at }: Problem, disk: Disk): string => disk.nameOf(at?.file ?? '')
 
-const untrue = ({ code, subject, cause }: Problem): void => {
-  violated('untrue-problem', `${code} of ${subject}: ${cause}`)
-}
+const refersToFile = ({ setup }: Disk, { items }: Content): boolean =>
+  setup.expandsEnv === true && items.some(({ value }) => value === fileReference)
 
-function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[]): void {
-  const hasProblem = (file: string): boolean => problems.some(problem => fileOf(problem) === file)
+function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[], settings: SettingRules): void {
+  const hasProblem = (file: string): boolean => problems.some(problem => fileOf(problem, disk) === file)
   // One problem explains two files that conflict, or of which one has a check for a service of the other.
   const isExplained = (file: string): boolean => {
     const content = disk.files.get(file) ?? noContent
     const ids = [...idsOf(content), ...content.checks.map(({ service }) => service)]
     return (
       hasProblem(file)
+      || (problems.length > 0 && settings.mayReject(file, now))
       || disk.enabled.some(([other, its]) => hasProblem(other) && idsOf(its).some(id => ids.includes(id)))
     )
   }
   for (const [file, content] of disk.enabled) {
-    const loaded = now.files.find(one => path.basename(one.path) === file)
-    if ((loaded?.hash ?? '') !== hashOf(file, content)) violated('unread', `the agent has not read ${file}`)
+    const loaded = now.files.find(({ name }) => name === file)
+    if ((loaded?.hash ?? '') !== disk.hashOf(file, content)) violated('unread', `the agent has not read ${file}`)
     const isOrphan = content.checks.some(
       ({ service }) => !hasService(now, service) && !now.declared.services.has(service),
     )
@@ -69,13 +94,21 @@ function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[]): v
     if (!isWritten && !isHeld && !isExplained(entry.file))
       violated('no-problem', `${describeWithChecks(entry)} is no longer in ${entry.file}`)
   }
-  for (const problem of problems) if (!isTrueOfFile(problem, disk, now)) untrue(problem)
+  for (const item of now.declared.items) {
+    const isWritten = disk.files.get(item.file)?.items.map(describeItem).includes(describeItem(item)) === true
+    if (!isWritten && !isHeld && !isExplained(item.file) && !(isSetting(item) && problems.length > 0))
+      violated('no-problem', `${describeItem(item)} is no longer in ${item.file}`)
+  }
 }
 
 function isTrueOfFile(problem: Problem, disk: Disk, now: Snapshot): boolean {
-  const file = fileOf(problem)
+  const file = fileOf(problem, disk)
   const content = disk.files.get(file)
-  const declared = [...now.declared.services.values(), ...now.declared.checks.values()]
+  const declared = [
+    ...now.declared.services.values(),
+    ...now.declared.checks.values(),
+    ...now.declared.items.filter(isExclusive),
+  ]
   if (content === undefined) return declared.some(entry => entry.file === file)
   if (content.damage !== undefined) return true
   const ids = [
@@ -98,13 +131,33 @@ function isTrueOfFile(problem: Problem, disk: Disk, now: Snapshot): boolean {
   )
 }
 
-function verifyValidation(disk: Disk, now: Snapshot, problems: readonly Problem[]): void {
-  const { diagnostics, settings } = validatePaths([disk.conf])
-  const error = diagnostics.find(({ severity }) => severity === 'error')
-  if (error !== undefined && problems.length === 0) violated('validate', `no problem is listed for: ${error.message}`)
-  if (error !== undefined || disk.enabled.some(([, { damage }]) => damage !== undefined)) return
-  problems.forEach(untrue)
-  if (settings?.rejectApiOverrides !== now.rejectsOverrides) violated('unread', 'the settings are not applied')
+/** Whether a setting, a key, a script or a reference accounts for a problem. */
+function isTrueOfItems(problem: Problem, disk: Disk, now: Snapshot, mayBeStale: boolean): boolean {
+  const file = fileOf(problem, disk)
+  const content = disk.files.get(file) ?? noContent
+  switch (problem.kind ?? '') {
+    case 'settings-retained':
+      return isSetupFile(disk, file) && !disk.files.has(file)
+    case 'port-clash':
+      return [...disk.versions.values()].some(({ items }) => items.some(({ value }) => value === takenPort))
+    case 'servers-only':
+      return disk.setup.isServer !== true
+    case 'scripts-disabled':
+      return now.settings.enable_local_script_checks !== true
+    case 'unreadable-reference':
+      return refersToFile(disk, content) && (mayBeStale || !disk.value.exists)
+    default:
+      return hasUnknownLevel(content)
+  }
+}
+
+function verifyRevisions({ revisions }: Disk, now: Snapshot): void {
+  const written = new Map([...revisions].map(([directory, { text }]) => [directory, text]))
+  if (!isDeepStrictEqual(written, now.revisions))
+    violated(
+      'revision',
+      `the disk has [${[...written.values()].join()}], but the agent has [${[...now.revisions.values()].join()}]`,
+    )
 }
 
 function verifyOverrides(

@@ -75,6 +75,7 @@ export class StatusRules {
       describe(origin) !== describe(check)
       || origin.source !== check.source
       || origin.id !== check.id
+      || origin.outputMaxSize !== check.outputMaxSize
       || origin.container !== check.container
       || isRegistered(check, now)
       // A registration may take the ID, and make a file valid that takes it back.
