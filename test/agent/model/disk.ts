@@ -4,8 +4,8 @@ import path from 'node:path'
 import type { watchDirectory } from '../../../src/agent/sources/files/directory-watch.js'
 import type { Clock } from '../../../src/lib/async/clock.js'
 import { writtenCheck, writtenService, type ServiceSpec, type StandaloneSpec } from './entries.js'
-import { fileReference, writtenItems, type Item } from './items.js'
-import { namedFile, type FileStep, type Setup, type StepOf } from './steps.js'
+import { fileReference, writtenItems, wrongType, type Item } from './items.js'
+import { namedFile, setupFiles, type FileStep, type Setup, type StepOf } from './steps.js'
 
 export interface Content {
   readonly services: readonly ServiceSpec[]
@@ -37,6 +37,9 @@ const lateEventMs = 1700
 
 export const isUnreadable = (content: Content | undefined): boolean =>
   content?.damage === 'dangling-link' || content?.damage === 'missing'
+
+export const hasWrongType = (content: Content | undefined): boolean =>
+  content?.items.some(({ value }) => value === wrongType) === true
 
 /**
  * Real config directories behind symbolic links, and fake notifications of their changes. The file `x.json` is in the
@@ -104,6 +107,11 @@ export class Disk {
     return this.setup.hasSeveralPaths === true && file === namedFile
   }
 
+  /** Whether the agent retains the settings of this file when it goes missing. */
+  isSetupFile(file: string): boolean {
+    return this.setup.isInitialized === true && setupFiles.some(name => name === file)
+  }
+
   /** Undefined deletes the file. */
   write(file: string, written: Content | undefined, method: Method): void {
     const before = this.files.get(file)
@@ -134,7 +142,7 @@ export class Disk {
   }
 
   /** Each revision that is not empty has another text. */
-  writeRevision({ directory, to, event }: StepOf<'revision'>): void {
+  writeRevision({ directory, to, event }: Pick<StepOf<'revision'>, 'directory' | 'to'> & Method): void {
     const link = path.join(this.#root, this.setup.hasSeveralPaths ? directory : 'conf')
     const text = to === 'new' ? `r${++this.#paths}` : ''
     if (to === 'deleted') this.revisions.delete(link)

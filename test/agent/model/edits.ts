@@ -1,6 +1,6 @@
 import { isUnreadable, noContent, type Content, type Disk, type Method } from './disk.js'
-import type { Option, ServiceSpec, StandaloneSpec } from './entries.js'
-import { takenPort, unknownLevel, type Item } from './items.js'
+import { serviceOf, type Option, type ServiceSpec, type StandaloneSpec } from './entries.js'
+import { isExclusive, isInvalid, type Item } from './items.js'
 import { namedFile, setupFiles, type FileStep, type StepOf } from './steps.js'
 
 type Entry = ServiceSpec | StandaloneSpec | Item
@@ -92,7 +92,10 @@ export async function editFiles(disk: Disk, step: FileStep, wait: Wait): Promise
       disk.write(step.file, { ...(disk.files.get(step.file) ?? noContent), damage: step.to }, step)
       break
     case 'repair-all':
-      repairAll(disk, step)
+      for (const [file, { damage }] of disk.enabled) if (damage !== undefined) replace(disk, step, file, '')
+      break
+    case 'make-valid':
+      makeValid(disk, step)
       break
     case 'restore-setup-files':
       restoreSetupFiles(disk, step)
@@ -145,12 +148,28 @@ function replace(disk: Disk, step: FileStep, file: string, id: string, entry?: E
   save(disk, step, file, others.concat(entry ?? []))
 }
 
-/** Undoes all damage, and removes the invalid settings. */
-function repairAll(disk: Disk, step: FileStep): void {
-  const isInvalid = (entry: Entry) => 'value' in entry && (entry.value === unknownLevel || entry.value === takenPort)
+/** Undoes all damage, and drops each entry that makes its file invalid. */
+function makeValid(disk: Disk, step: FileStep): void {
+  const taken = new Set<string>()
+  const claim = (entries: readonly { readonly id: string }[]): boolean => {
+    if (entries.some(({ id }) => taken.has(id))) return false
+    for (const { id } of entries) taken.add(id)
+    return true
+  }
+  const isValid = (entry: Entry): boolean => {
+    if ('checks' in entry) return claim([entry, ...serviceOf(entry).checks])
+    if ('probe' in entry)
+      return !entry.probe.startsWith('script') && (entry.service === '' || taken.has(entry.service)) && claim([entry])
+    if (isInvalid(entry) || (entry.id.startsWith('key-') && !disk.setup.isServer)) return false
+    return !isExclusive(entry) || claim([entry])
+  }
+  const all = allEntries(disk).map(({ entry }) => entry)
+  const servicesFirst = [...all.filter(one => 'checks' in one), ...all.filter(one => !('checks' in one))]
+  const valid = new Set(servicesFirst.filter(isValid))
   for (const [file, content] of disk.enabled) {
-    const valid = entriesIn(content).filter(entry => !isInvalid(entry))
-    if (content.damage !== undefined || content.items.some(isInvalid)) save(disk, step, file, valid)
+    // A rename can leave the same object in two files.
+    const entries = entriesIn(content).filter(entry => valid.delete(entry))
+    if (content.damage !== undefined || entries.length < entriesIn(content).length) save(disk, step, file, entries)
   }
 }
 

@@ -38,10 +38,14 @@ export const isSetting = ({ id }: Pick<Item, 'id'>): boolean => id in settingKey
 /** Whether two files conflict if both have this ID. */
 export const isExclusive = ({ id }: Item): boolean => /^(template|key)-/.test(id)
 
-/** The schema rejects this value. */
+/** The schema rejects this value for `ports.dns`, so its file is invalid. */
+export const wrongType = 'none'
+/** These values are invalid only in the merged settings, so a later file may override them. HTTP has the port. */
 export const unknownLevel = 'LOUD'
-/** The schema accepts this port, but HTTP already uses it. A later file may override it. */
 export const takenPort = 8500
+
+export const isInvalid = ({ value }: Item): boolean =>
+  value === wrongType || value === unknownLevel || value === takenPort
 
 export const describeItem = ({ id, value }: Item): string => `${id} (${String(value)})`
 

@@ -131,6 +131,7 @@ class Run {
         return
       case 'referenced-file':
         disk.writeValue(step.is === 'changed')
+        if (step.withRevision) disk.writeRevision({ directory: 'conf', to: 'new' })
         return
       case 'plan':
         return this.#plan()
@@ -163,7 +164,11 @@ class Run {
 
   async settle(): Promise<void> {
     await this.wait(settleMs)
-    if (!this.#agent.settings.autoReloadConfig) await this.#reload()
+    if (!this.#agent.settings.autoReloadConfig) {
+      await this.#reload()
+      // An alias follows its target on a timer.
+      await this.wait(1000)
+    }
     // A container that was found late, or a service that was reaped, may have made a file valid or invalid.
     for (let i = 0; i < 10 && this.#agent.lastReload.removalsWait.length > 0; i++) await this.wait(1000)
     // A check that has just been added reaches the catalog with its first result.
@@ -217,7 +222,7 @@ class Run {
       this.#verify()
     })
     // An automatic reload may have been queued before the requested one.
-    if (report.number === previous.number + 1) verifyPlan(plan.changes, report.changes)
+    if (report.number === previous.number + 1) verifyPlan(plan, report)
   }
 
   async #restart({ after, downMs, withoutAutoReload }: StepOf<'restart'>): Promise<void> {

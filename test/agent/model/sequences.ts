@@ -1,5 +1,5 @@
 import fc from '../../support/fast-check.js'
-import { declareMany, manyKinds, setupStep, stepKinds, type Step } from './steps.js'
+import { declareMany, makeValid, manyKinds, setupStep, stepKinds, type Step } from './steps.js'
 
 export const sequenceLength = 50
 
@@ -25,7 +25,9 @@ class Sequences extends fc.Arbitrary<readonly Step[]> {
     }))
     const anyStep = fc.oneof(...kinds)
     const arbitraries: fc.Arbitrary<Step>[] = [setupStep, ...(hasMany ? [declareMany.arbitrary] : [])]
-    while (arbitraries.length < sequenceLength) arbitraries.push(anyStep)
+    while (arbitraries.length < sequenceLength - 1) arbitraries.push(anyStep)
+    // Only valid files can be compared with a fresh load.
+    arbitraries.push(makeValid.arbitrary)
     return valueOf(arbitraries.map(arbitrary => ({ arbitrary, step: arbitrary.generate(random, undefined) })))
   }
 

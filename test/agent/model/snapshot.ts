@@ -1,5 +1,5 @@
 import type { Agent, ReloadReport } from '../../../src/agent/index.js'
-import type { LoadedFile } from '../../../src/config/index.js'
+import type { CheckDefinition, LoadedFile, Origin } from '../../../src/config/index.js'
 import type { Disk } from './disk.js'
 import type { FakeContainer } from './engine.js'
 import { byId, byKey, keyOf, markerOf, readCheck, readService, type Check, type Service } from './entries.js'
@@ -10,10 +10,15 @@ interface InFile {
   readonly file: string
 }
 
+interface DeclaredCheck extends Check, InFile {
+  readonly isInside: boolean
+  readonly outputMaxSize: number
+}
+
 /** What the loader has made of the files. `checks` includes those inside services. */
 export interface Declarations {
   readonly services: ReadonlyMap<string, Service & InFile>
-  readonly checks: ReadonlyMap<string, Check & InFile & { readonly isInside: boolean }>
+  readonly checks: ReadonlyMap<string, DeclaredCheck>
   /** Includes the settings that a file states. */
   readonly items: readonly (Item & InFile)[]
 }
@@ -108,12 +113,18 @@ function declarationsOf(agent: Agent, disk: Disk, configured: SettingValues): De
     ...readService(definition),
     file: disk.nameOf(origin.file),
   }))
-  const standalone = [...declared.checks.values()].map(({ definition, origin }) => ({
-    ...readCheck(definition),
-    file: disk.nameOf(origin.file),
-    isInside: false,
-  }))
-  const inside = services.flatMap(({ checks, file }) => checks.map(check => ({ ...check, file, isInside: true })))
+  const declaredCheck = (check: CheckDefinition, { file }: Origin, isInside: boolean): DeclaredCheck => ({
+    ...readCheck(check),
+    file: disk.nameOf(file),
+    isInside,
+    outputMaxSize: check.outputMaxSize,
+  })
+  const standalone = [...declared.checks.values()].map(({ definition, origin }) =>
+    declaredCheck(definition, origin, false),
+  )
+  const inside = [...declared.services.values()].flatMap(({ definition, origin }) =>
+    definition.checks.map(check => declaredCheck(check, origin, true)),
+  )
   const settings = Object.keys(settingKeys).flatMap(id => {
     const origin = agent.settingOrigin(id)
     return origin === undefined ? [] : { id, value: configured[id] ?? '', origin }

@@ -2,7 +2,7 @@
 // values is the one that shrinking prefers.
 import fc from '../../support/fast-check.js'
 import type { CheckSpec, Option, Probe } from './entries.js'
-import { fileReference, takenPort, unknownLevel, variableReference, type Item } from './items.js'
+import { fileReference, takenPort, unknownLevel, variableReference, wrongType, type Item } from './items.js'
 
 type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never
 
@@ -52,7 +52,7 @@ const setting = oneOf(
   ...valuesOf('node_meta.rack', 'one', 'two', fileReference, variableReference),
   ...valuesOf('enable_local_script_checks', true, true, true, false),
   ...valuesOf('check_output_max_size', 100, 200),
-  ...valuesOf('ports.dns', 8601, 8602, takenPort),
+  ...valuesOf('ports.dns', 8601, 8602, takenPort, wrongType),
 )
 /** Selects one of the things that exist at that moment. */
 const nth = fc.nat(5)
@@ -75,6 +75,8 @@ const step = <const Name extends string, Fields extends object>(
 const writing = { by: rarely(4, 'overwrite', 'link', 'directory-link'), event: rarely(4, 'lost', 'late') }
 const moving = { first: oneOf('add', 'drop'), gap: oneOf(0, 20, 1200), ...writing }
 
+export const makeValid = step(3, 'make-valid', writing)
+
 const fileSteps = [
   // An entry stays in the file that has its ID, unless it is declared `twice`.
   step(12, 'declare-service', { file, service, twice: rarely(8, true), ...writing }),
@@ -85,7 +87,7 @@ const fileSteps = [
     ...writing,
   }),
   step(6, 'declare-item', { file, item, twice: rarely(5, true), ...writing }),
-  step(7, 'declare-item', { file: anyFile, item: setting, twice: rarely(3, true), ...writing }),
+  step(7, 'declare-item', { file: anyFile, item: setting, twice: rarely(2, true), ...writing }),
   step(3, 'drop-item', { nth, ...writing }),
   step(3, 'move-item', { nth, file, ...moving }),
   step(6, 'edit-service', {
@@ -99,9 +101,11 @@ const fileSteps = [
   step(3, 'move', { entry, file, ...moving }),
   step(2, 'save', { file, ...writing }),
   step(4, 'damage', { file: anyFile, to: oneOf('empty', 'syntax-error', 'unknown-key', 'dangling-link'), ...writing }),
-  step(4, 'repair-all', writing),
+  step(2, 'repair-all', writing),
+  makeValid,
   step(2, 'rename', { file, to: file, ...writing }),
-  step(6, 'delete', { file: anyFile, ...writing }),
+  step(4, 'delete', { file, ...writing }),
+  step(2, 'delete', { file: oneOf(...setupFiles), ...writing }),
   step(1, 'restore-setup-files', writing),
   step(2, 'disable', { file, ...writing }),
   step(2, 'enable-all', writing),
@@ -151,7 +155,7 @@ const otherSteps = [
     to: oneOf('new', 'new', 'empty', 'deleted'),
     event: writing.event,
   }),
-  step(3, 'referenced-file', { is: oneOf('changed', 'changed', 'deleted') }),
+  step(3, 'referenced-file', { is: oneOf('changed', 'changed', 'deleted'), withRevision: fc.boolean() }),
   step(3, 'plan', {}),
   step(4, 'reload', {}),
   step(3, 'restart', {

@@ -169,7 +169,11 @@ export class EntryRules {
     const wasRejected = before.files.some(({ name, state }) => name === declared.file && state !== 'applied')
     const mayBeRead =
       wasRejected || old?.file !== declared.file || (this.#savedAt.get(declared.file) ?? 0) > at - readWithinMs
-    return now.reload !== undefined && mayBeRead && runningAs(now, entry)?.source === 'file'
+    return (
+      now.reload !== undefined
+      && (mayBeRead || hasNewOutputLimit(before, now))
+      && runningAs(now, entry)?.source === 'file'
+    )
   }
 
   #updateServices(before: Snapshot, now: Snapshot): void {
@@ -224,6 +228,12 @@ const inherited = (check: Check): Check => ({
   id: ownIdOf(check),
   probe: check.probe === 'container' ? 'ttl' : check.probe,
 })
+
+/** A change of `check_output_max_size` edits the checks in all files. */
+const hasNewOutputLimit = (before: Snapshot, now: Snapshot): boolean =>
+  [...now.declared.checks.values()].some(
+    ({ id, outputMaxSize }) => (before.declared.checks.get(id)?.outputMaxSize ?? outputMaxSize) !== outputMaxSize,
+  )
 
 const isFromApi = (state: Snapshot, check: Check): boolean => runningAs(state, check)?.source === 'api'
 

@@ -1,9 +1,8 @@
 // From the disk to the declarations: what a load must contain, and when an entry may disappear.
-import { isUnreadable, type Content, type Disk, type DiskChange } from '../disk.js'
+import { hasWrongType, isUnreadable, type Content, type Disk, type DiskChange } from '../disk.js'
 import { checkOf, describe, describeWithChecks, serviceOf, type Check, type Service } from '../entries.js'
 import { describeItem, isExclusive, isSetting, type Item } from '../items.js'
 import { hasService, isFullLoad, type Snapshot } from '../snapshot.js'
-import { hasUnknownLevel, isSetupFile } from './settings.js'
 import { violated } from './violation.js'
 
 const deletionDelayMs = 3000
@@ -128,9 +127,9 @@ export class FileRules {
   #verifyRemoval(entry: (Service | Check | Item) & { readonly file: string }, now: Snapshot): void {
     const { id, file } = entry
     const description = 'value' in entry ? describeItem(entry) : describe(entry)
-    const isRetained = isSetting(entry) && isSetupFile(this.disk, file)
+    const isRetained = isSetting(entry) && this.disk.isSetupFile(file)
     const isDrop = ({ after }: Edit): boolean =>
-      after === undefined ? !isRetained : after.damage === undefined && !hasUnknownLevel(after) && !declares(after, id)
+      after === undefined ? !isRetained : after.damage === undefined && !hasWrongType(after) && !declares(after, id)
     const drops = this.#edits
       .slice(this.#applied.get(`${file} ${id}`))
       .filter(edit => edit.file === file && isDrop(edit))

@@ -7,11 +7,11 @@ import type { Disk } from '../disk.js'
 import type { Machine } from '../machine.js'
 import type { Snapshot } from '../snapshot.js'
 import { setupFiles } from '../steps.js'
-import { isSetupFile, type SettingRules } from './settings.js'
+import type { SettingRules } from './settings.js'
 import { untrue, violated } from './violation.js'
 
-export const lacksSetupFile = (disk: Disk): boolean =>
-  setupFiles.some(file => isSetupFile(disk, file) && (!disk.files.has(file) || disk.files.get(file)?.damage))
+const lacksSetupFile = (disk: Disk): boolean =>
+  setupFiles.some(file => disk.isSetupFile(file) && (!disk.files.has(file) || disk.files.get(file)?.damage))
 
 /** @param problems those of the files */
 export function verifyFreshLoad(
@@ -46,7 +46,7 @@ export function verifyFreshLoad(
   if (pending !== listed) violated('fresh', `[${pending}] need a restart, but [${listed}] are listed`)
 }
 
-/** Describes each entry with its position. The rule `output-limit` covers the output size. */
+/** Describes each entry with its position. The output size may come from a retained setting. */
 const linesOf = ({ services, checks, templates, objects, watches }: Declared): readonly string[] =>
   [...services.values(), ...checks.values(), ...templates.values(), ...objects.values(), ...watches].map(entry =>
     JSON.stringify(entry, (key, value: unknown) => (key === 'outputMaxSize' ? undefined : value)),

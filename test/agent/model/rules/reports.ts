@@ -1,5 +1,5 @@
 // A reload reports what has really happened, and `plan` predicts that report.
-import type { DeclaredChange } from '../../../../src/config/index.js'
+import type { ConfigPlan, DeclaredChange } from '../../../../src/config/index.js'
 import { describe, ownIdOf, readCheck } from '../entries.js'
 import { checksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
@@ -10,9 +10,14 @@ const textOf = (changes: readonly DeclaredChange[]): string =>
     .sort()
     .join(', ') || 'nothing'
 
-export function verifyPlan(planned: readonly DeclaredChange[], applied: readonly DeclaredChange[]): void {
-  if (textOf(planned) !== textOf(applied))
-    violated('plan', `planned ${textOf(planned)}, but applied ${textOf(applied)}`)
+type Outcome = Pick<ConfigPlan, 'changes' | 'settings' | 'needsRestart'>
+
+const outcomeText = ({ changes, settings, needsRestart }: Outcome): string =>
+  [textOf(changes), ...settings, ...needsRestart.map(({ key }) => `${key} after a restart`)].join(', ')
+
+export function verifyPlan(planned: Outcome, applied: Outcome): void {
+  if (outcomeText(planned) !== outcomeText(applied))
+    violated('plan', `planned ${outcomeText(planned)}, but applied ${outcomeText(applied)}`)
 }
 
 export function verifyReport(before: Snapshot, now: Snapshot): void {

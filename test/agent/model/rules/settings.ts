@@ -1,23 +1,15 @@
 // From the disk to the agent's settings: they apply together or not at all, and some only at a start.
 import { isDeepStrictEqual } from 'node:util'
-import type { Content, Disk, DiskChange } from '../disk.js'
+import { hasWrongType, type Content, type Disk, type DiskChange } from '../disk.js'
 import { describe } from '../entries.js'
-import { isSetting, settingKeys, unknownLevel, type Item, type SettingValues } from '../items.js'
+import { isSetting, settingKeys, type Item, type SettingValues } from '../items.js'
 import type { StartRejected } from '../machine.js'
 import type { Snapshot } from '../snapshot.js'
-import { setupFiles } from '../steps.js'
 import { violated } from './violation.js'
 
 const defaults: SettingValues = Object.fromEntries(
   Object.entries(settingKeys).map(([key, { byDefault }]) => [key, byDefault]),
 )
-
-export const hasUnknownLevel = (content: Content | undefined): boolean =>
-  content?.items.some(({ value }) => value === unknownLevel) === true
-
-/** Whether the agent retains the settings of this file when it goes missing. */
-export const isSetupFile = ({ setup }: Disk, file: string): boolean =>
-  setup.isInitialized === true && setupFiles.some(name => name === file)
 
 const settingsIn = (content: Content | undefined): readonly Item[] => content?.items.filter(isSetting) ?? []
 
@@ -67,7 +59,7 @@ export class SettingRules {
     const { disk } = this
     const files = [...this.#versions.keys()].sort((a, b) => (disk.pathOf(a) < disk.pathOf(b) ? -1 : 1))
     const isRetained = (file: string): boolean =>
-      isSetupFile(disk, file)
+      disk.isSetupFile(file)
       && !now.files.some(({ name, hash }) => name === file && hash !== '' && !disk.versions.get(hash)?.damage)
     // Every other file wins over a retained setting. A damaged setup file may also have been missing before.
     const layers = [
@@ -88,8 +80,8 @@ export class SettingRules {
     const applied = this.#appliedVersion(file, now)
     if (applied !== undefined) return [applied]
     const isGone = !now.files.some(({ name }) => name === file) && !now.waiting.includes(file)
-    if (isGone && !isSetupFile(this.disk, file)) return [undefined]
-    return (this.#versions.get(file) ?? []).filter(content => content?.damage === undefined)
+    if (isGone && !this.disk.isSetupFile(file)) return [undefined]
+    return (this.#versions.get(file) ?? []).filter(content => content?.damage === undefined && !hasWrongType(content))
   }
 
   #appliedVersion(file: string, { files, waiting }: Snapshot): Content | undefined {
@@ -102,7 +94,7 @@ export class SettingRules {
     // The agent retains a setup file as it was when all settings were last valid.
     const isValid = now.waiting.length === 0 && now.files.every(({ diagnostics }) => diagnostics.length === 0)
     for (const [file, versions] of this.#versions) {
-      if (versions.length === 1 || (isSetupFile(this.disk, file) && !isValid)) continue
+      if (versions.length === 1 || (this.disk.isSetupFile(file) && !isValid)) continue
       const applied = this.#appliedVersion(file, now)
       if (applied !== undefined && applied === versions.at(-1)) this.#versions.set(file, [applied])
     }
@@ -112,7 +104,7 @@ export class SettingRules {
   #blocksSettings({ hash, state }: Snapshot['files'][number]): boolean {
     const content = this.disk.versions.get(hash)
     if (content?.damage === 'syntax-error') return state === 'refused'
-    return content?.damage !== 'empty' && hasUnknownLevel(content)
+    return content?.damage !== 'empty' && hasWrongType(content)
   }
 }
 

@@ -11,7 +11,7 @@ import type { Problem } from '../../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
 import { noContent, type Content, type Disk } from '../disk.js'
 import { describe, describeWithChecks, isEqual, keyOf, kindOf, otherNode, ownIdOf } from '../entries.js'
-import { describeItem, fileReference, isExclusive, isSetting, takenPort } from '../items.js'
+import { describeItem, fileReference, isExclusive, isInvalid, isSetting, takenPort } from '../items.js'
 import type { Machine } from '../machine.js'
 import { nodeName } from '../servers.js'
 import { decidingChecksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
@@ -19,7 +19,7 @@ import { failuresOf, isServed } from './catalog.js'
 import type { EntryRules } from './entries.js'
 import { entriesOf, idsOf, type FileRules } from './files.js'
 import { verifyFreshLoad } from './fresh-load.js'
-import { hasUnknownLevel, isSetupFile, type SettingRules } from './settings.js'
+import type { SettingRules } from './settings.js'
 import { untrue, violated } from './violation.js'
 
 /** Warnings about files that run as they are written. */
@@ -137,7 +137,7 @@ function isTrueOfItems(problem: Problem, disk: Disk, now: Snapshot, mayBeStale: 
   const content = disk.files.get(file) ?? noContent
   switch (problem.kind ?? '') {
     case 'settings-retained':
-      return isSetupFile(disk, file) && !disk.files.has(file)
+      return disk.isSetupFile(file) && !disk.files.has(file)
     case 'port-clash':
       return [...disk.versions.values()].some(({ items }) => items.some(({ value }) => value === takenPort))
     case 'servers-only':
@@ -147,7 +147,7 @@ function isTrueOfItems(problem: Problem, disk: Disk, now: Snapshot, mayBeStale: 
     case 'unreadable-reference':
       return refersToFile(disk, content) && (mayBeStale || !disk.value.exists)
     default:
-      return hasUnknownLevel(content)
+      return content.items.some(isInvalid)
   }
 }
 
