@@ -109,15 +109,16 @@ const subfolders = {
     'server': ['.', 'access', 'request', 'response', 'middleware', 'limits', 'reads', 'routes', 'serializers'],
   },
   config: {
-    '.': ['read', 'complete', 'combine', 'fallback', 'resolve', 'private'],
+    '.': ['read', 'complete', 'combine', 'disk', 'decide', 'resolve', 'private'],
     'read': ['.'],
     'complete': ['.', 'read'],
     'combine': ['.', 'read', 'complete'],
-    'fallback': ['.', 'read', 'complete', 'combine'],
+    'disk': ['.', 'read', 'resolve'],
+    'decide': ['.', 'read', 'complete', 'combine', 'disk', 'resolve', 'private'],
     'resolve': ['.', 'read', 'complete', 'combine'],
     'report': ['.'],
     'plan': ['.', 'read', 'combine', 'export'],
-    'private': ['.', 'read', 'fallback'],
+    'private': ['.', 'read'],
   },
 };
 

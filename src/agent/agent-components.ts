@@ -2,7 +2,7 @@ import type { SyncTarget } from '../catalog/index.js'
 import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/index.js'
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import { isSingleServer, type Settings, type WatchTargets } from '../config/index.js'
+import { isSingleServer, type ConfigSource, type Settings } from '../config/index.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import { AgentAliasSource } from './checks/alias-source.js'
 import type { WatchNode } from './checks/watch-node.js'
@@ -15,13 +15,7 @@ import { HealthState } from './health-state.js'
 import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
-import {
-  Reloader,
-  type ReloadScope,
-  type ReloadSource,
-  type InitialLoad,
-  type NamedFiles,
-} from './sources/files/reload.js'
+import { Reloader, type ReloadScope, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
 import { Reconciler } from './reconcile/reconciler.js'
 import { restoreRecords } from './reconcile/record-store.js'
 import { DockerSource } from './sources/docker/source.js'
@@ -41,7 +35,7 @@ export interface AgentDependencies {
   readonly nodeId: string
   /** The configuration that `settings` came from. */
   readonly initial: InitialLoad
-  readonly source: ReloadSource & { readonly watchTargets: WatchTargets }
+  readonly source: ConfigSource
   /** Config files and directories from the command line. */
   readonly configPaths: readonly string[]
   /** Treat every file in a directory as configuration, regardless of its name (`-config-format`). */
@@ -174,11 +168,9 @@ function createReconciling(
   const reconciler: Reconciler = new Reconciler({
     records: restoreRecords(restored, clock),
     nodeAddress: deps.settings.advertiseAddr,
-    files: () => reloader.load.declared,
     sources: () => sources,
     onReconciled: serviceIds => {
       overrides.refresh(serviceIds)
-      reloader.revalidate(serviceIds)
     },
     secrets: deps.initial.load.secrets,
     local,
@@ -189,7 +181,10 @@ function createReconciling(
     clock,
     log,
   })
-  const registrations = new Registrations({ local, reconciler, persistence, clock, log })
+  const onReconciled = (): void => {
+    reloader.revalidate()
+  }
+  const registrations = new Registrations({ local, reconciler, onReconciled, persistence, clock, log })
   const sync = createSync(deps, { health, reconciler }, settings)
   const reloader = createReloader(deps, { reconciler, sync }, events)
   const autoReload = new AutoReload({ ...deps, log, reloader })

@@ -61,7 +61,10 @@ export class Agent implements AgentApi {
         this.#settingsChanged(settings)
       },
       onReload: (report, scope) => {
-        if (scope !== 'nothing') for (const source of this.#components.sources) source.reloaded()
+        const { sources, reconciler } = this.#components
+        // The reloader revalidates the files by itself afterwards.
+        if (scope !== 'nothing')
+          for (const source of sources) source.reloaded(isRenewed => reconciler.reconcile(isRenewed, 'affected'))
         for (const listener of this.#reloadListeners) listener(report, scope)
       },
       onOverride: () => {
@@ -84,19 +87,19 @@ export class Agent implements AgentApi {
     return this.#components.reloader.load.settings
   }
   get files(): readonly LoadedFile[] {
-    return this.#components.reloader.files
+    return this.#components.reloader.load.files
   }
   get revisionFiles(): readonly RevisionFile[] {
     return this.#components.reloader.load.revisionFiles
   }
   get lastReload(): ReloadReport {
-    return this.#components.reloader.last
+    return this.#components.reloader.reports.last
   }
   get reloads(): readonly ReloadSummary[] {
-    return this.#components.reloader.recent
+    return this.#components.reloader.reports.recent
   }
   get automaticReloads(): AgentApi['automaticReloads'] {
-    return this.#components.reloader.automatic
+    return this.#components.reloader.reports.automatic
   }
   get expansion(): AgentApi['expansion'] {
     return this.#components.reloader.load
@@ -167,7 +170,11 @@ export class Agent implements AgentApi {
     const preparing = sources.flatMap(source => source.prepare() ?? [])
     if (preparing.length > 0) await Promise.all(preparing)
     if (this.#phase === 'closed') return
-    for (const source of sources) source.start(isRenewed => reconciler.reconcile(isRenewed, 'affected'))
+    for (const source of sources)
+      source.start(isRenewed => {
+        reconciler.reconcile(isRenewed, 'affected')
+        reloader.revalidate()
+      })
     reloader.start()
     const { clock } = this.#deps
     const tagsKnown = tagChecks.start(restored.statuses, clock.now())

@@ -15,6 +15,8 @@ import { originText, type EntryOrigin } from './sources/source.js'
 export interface RegistrationsDependencies {
   readonly local: LocalReads
   readonly reconciler: Reconciler
+  /** Called after each request, when the local state has changed. */
+  readonly onReconciled: () => void
   readonly persistence: Pick<Persistence, 'flush'>
   readonly clock: Clock
   readonly log: Logger
@@ -64,7 +66,7 @@ export class Registrations {
     if (replaceExistingChecks)
       for (const check of local.checksOfService(id)) if (check.definition !== undefined) this.#recordRemoval(check)
     for (const check of definition.checks) this.#recordCheck(check)
-    const saved = reconciler.reconcileRecords()
+    const saved = this.#reconcile()
     // An earlier attempt may have removed checks that are still on disk.
     await (replaceExistingChecks ? Promise.all([saved, awaitSave(`service ${id}`, persistence.flush())]) : saved)
   }
@@ -82,12 +84,12 @@ export class Registrations {
       records.retagged.set(id, { definition: { ...overrides.definition, tags }, overrides })
     if (replaceExistingChecks)
       for (const check of records.checksOf(id)) if (check.marker === undefined) records.deleteCheck(check.id)
-    await reconciler.reconcileRecords(id)
+    await this.#reconcile(id)
   }
 
   async registerCheck(definition: CheckDefinition): Promise<void> {
     this.#recordCheck(definition)
-    await this.#deps.reconciler.reconcileRecords()
+    await this.#reconcile()
   }
 
   /** Removes a service of any source with its checks. Resolves to false if it did not exist. */
@@ -110,7 +112,7 @@ export class Registrations {
       for (const check of records.checksOf(id))
         if (check.marker === undefined || !retainsMarker) records.deleteCheck(check.id)
     }
-    await reconciler.reconcileRecords()
+    await this.#reconcile()
     return existed
   }
 
@@ -140,7 +142,7 @@ export class Registrations {
     if (check !== undefined) this.#recordRemoval(check)
     // An earlier removal may not be on disk yet.
     else if (!reconciler.records.checks.has(id)) reconciler.records.deleteCheck(id)
-    await reconciler.reconcileRecords(check?.serviceId)
+    await this.#reconcile(check?.serviceId)
     return check !== undefined
   }
 
@@ -161,8 +163,14 @@ export class Registrations {
     // An existing marker or check with this ID is unchanged, but it may not be on disk yet.
     const record = exists ? reconciler.records.checks.get(id) : { id, serviceId: serviceId ?? '', marker }
     if (record !== undefined) reconciler.records.setCheck(record)
-    await reconciler.reconcileRecords()
+    await this.#reconcile()
     return true
+  }
+
+  #reconcile(serviceId?: string): Promise<unknown> {
+    const saved = this.#deps.reconciler.reconcileRecords(serviceId)
+    this.#deps.onReconciled()
+    return saved
   }
 
   #recordCheck(definition: CheckDefinition): void {

@@ -20,20 +20,19 @@ export interface ConfigLoad {
   readonly revisionFiles: readonly RevisionFile[]
   /** All diagnostics, including those in `files`, sorted by file and line. */
   readonly diagnostics: readonly Diagnostic[]
-  /**
-   * Deleted files, and changed HCL files that dropped running entries. A load at `at` (monotonic ms) removes the
-   * entries that no file declares by then.
-   */
-  readonly waiting: readonly { readonly path: string; readonly at: number }[]
+  /** The files whose deletion, or whose removal of an entry or a setting, is delayed. */
+  readonly waiting: readonly string[]
+  /** When the first of those delays ends, in monotonic ms. The caller must load again then. */
+  readonly wakeAt: number | undefined
   /** The existing files whose signature or content differs from what the previous load had read. */
   readonly savedFiles: ReadonlySet<string>
   /** The `origin` objects of the entries that the files no longer declare. */
   readonly removedOrigins: ReadonlySet<Origin>
   /**
-   * The service IDs that top-level checks refer to, also in rejected files, and that no running file declares. When
-   * such a service appears or disappears in `knownServices`, call `load(new Set(), now)`.
+   * The service IDs that top-level checks refer to, also in rejected files, and that no running file declares. The
+   * value is whether `knownServices` had the service. When that changes, the caller must load again.
    */
-  readonly undeclaredServices: ReadonlySet<string>
+  readonly undeclaredServices: ReadonlyMap<string, boolean>
   /** No file has changed since the previous load, and none was requested. */
   readonly isDelayed: boolean
   /** Returns the position that sets a dotted key in `settings`; undefined for defaults and flags. */

@@ -1,8 +1,7 @@
 // A config directory may hold files that the configuration names, such as a token, a certificate or a script.
-import fs from 'node:fs'
 import path from 'node:path'
+import type { PathLookup } from './path-lookup.js'
 import type { ConfigContent } from './read/content.js'
-import { isConfigFile } from './read/listing.js'
 import { formValues, type ValueForm } from './read/value-forms.js'
 import type { Diagnostic } from './types.js'
 
@@ -48,6 +47,7 @@ export function pathsIn(content: NamingContent): readonly NamedPath[] {
 export function withoutNamedFiles(
   diagnostics: readonly Diagnostic[],
   contents: () => readonly NamingContent[],
+  { configFilesIn, realPath }: PathLookup,
 ): readonly Diagnostic[] {
   if (diagnostics.length === 0) return diagnostics
   const skipped = new Map(
@@ -72,21 +72,4 @@ export function withoutNamedFiles(
     if (inside === undefined) return !isNamed(at.file)
     return !isNamed(at.file, false) && (inside.length === 0 || !inside.every(one => isNamed(one)))
   })
-}
-
-function realPath(file: string): string | undefined {
-  try {
-    return fs.realpathSync(file)
-  } catch {
-    return undefined
-  }
-}
-
-/** Undefined if it is not a readable directory. */
-function configFilesIn(directory: string): readonly string[] | undefined {
-  try {
-    return fs.readdirSync(directory).flatMap(name => (isConfigFile(name) ? path.join(directory, name) : []))
-  } catch {
-    return undefined
-  }
 }

@@ -18,7 +18,7 @@ export interface LastGoodStore {
   set(path: string, text: string | undefined): void
 }
 
-export interface SourceInput {
+export interface ConfigInput {
   /** Files and directories in order, from `configPaths(flags)`. */
   readonly paths: readonly string[]
   readonly format?: ConfigFormat
@@ -33,12 +33,16 @@ export interface SourceInput {
    * queried.
    */
   readonly interfaces?: () => readonly InterfaceAddress[]
-  readonly lastGood: LastGoodStore
-  /** IDs of services that exist without a file, which checks in files may refer to. */
-  readonly knownServices?: () => Iterable<string>
   /**
    * Reads the agent's previous role from a data directory. Called once per directory, since the role does not change
    * while an agent runs. Omitted if no role is known, as for `validate`.
    */
   readonly history?: (dataDir: string) => AgentHistory
+}
+
+/** What an agent adds to its command line. */
+export interface SourceInput extends ConfigInput {
+  readonly lastGood: LastGoodStore
+  /** IDs of services that exist without a file, which checks in files may refer to. */
+  readonly knownServices?: () => Iterable<string>
 }

@@ -5,6 +5,7 @@ import { errorMessage } from '../lib/errors.js'
 import { decodeText } from '../lib/text/decode-text.js'
 import { completeTemplate } from './complete/complete-template.js'
 import { withoutNamedFiles } from './named-files.js'
+import { pathLookup } from './path-lookup.js'
 import { diagnosticIn } from './read/content.js'
 import { formDiagnostics } from './read/form-diagnostics.js'
 import { dotted, listKeys, type Path } from './read/keys.js'
@@ -64,7 +65,10 @@ export function readTemplateFiles(paths: readonly string[], options: Options): T
     files: used.flatMap(({ files, templates, settings }) => (templates.length + settings.length > 0 ? files : [])),
     templates,
     settings: used.flatMap(({ settings }) => settings),
-    diagnostics: [...withoutNamedFiles(diagnostics, () => named), ...used.flatMap(content => content.diagnostics)],
+    diagnostics: [
+      ...withoutNamedFiles(diagnostics, () => named, pathLookup()),
+      ...used.flatMap(content => content.diagnostics),
+    ],
   }
 }
 

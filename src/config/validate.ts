@@ -3,7 +3,7 @@ import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import { capped } from './read/diagnostic-limit.js'
 import { combine } from './combine/combine.js'
-import { readContent } from './read/content.js'
+import { readContent, type ConfigContent } from './read/content.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
@@ -13,8 +13,11 @@ import { openReferences, referenceDiagnostics } from './combine/service-referenc
 import { resolve } from './resolve/index.js'
 import type { Settings } from './settings.js'
 import type { ConfigLoad } from './config-load.js'
-import type { SourceInput } from './source-input.js'
-import { ConfigSource } from './source.js'
+import { decide } from './decide/decide.js'
+import { noMemory } from './decide/memory.js'
+import { unscannedDisk } from './disk/disk.js'
+import { scan } from './disk/scan.js'
+import type { ConfigInput } from './source-input.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
 import type { DeclaredTemplate, Diagnostic } from './types.js'
@@ -37,9 +40,22 @@ export interface Validation {
 /** `validate` runs no checks, so it uses the default output limit. */
 const limits = { checkOutputMaxSize: 4096 }
 
-export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandFrom' | 'interfaces'> {
+export interface ConfigLoadOptions extends Pick<ConfigInput, 'format' | 'expandFrom' | 'interfaces'> {
   /** Accept script checks regardless of the settings. */
   readonly allowScripts?: boolean
+}
+
+interface FirstLoad extends ConfigLoad {
+  /** The content of each file, valid or not. */
+  readonly contents: readonly ConfigContent[]
+}
+
+/** Loads files as an agent would at its first start. */
+export function loadWithoutMemory(input: ConfigInput): FirstLoad {
+  const disk = scan(unscannedDisk(input), 'all', { lastRead: () => undefined, hasLastGood: () => false })
+  const none = new Set<string>()
+  const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none })
+  return { ...load, contents: [...disk.files.values()].map(({ content }) => content) }
 }
 
 /**
@@ -49,16 +65,14 @@ export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandF
 export function loadOnce(
   paths: readonly string[],
   { allowScripts = false, ...options }: ConfigLoadOptions = {},
-): ConfigLoad & Pick<ConfigSource, 'contents'> {
-  const source = new ConfigSource({
+): FirstLoad {
+  return loadWithoutMemory({
     paths,
     partial: paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true),
     ...options,
     flags: { values: new Map(allowScripts ? [['enable-local-script-checks', ['true']]] : []), positional: [] },
     hostname: 'localhost',
-    lastGood: { all: () => [], set: () => undefined },
   })
-  return { ...source.load(), contents: source.contents }
 }
 
 /** Reports all problems of {@link loadOnce} in one pass, and also checks the TLS files and the files of keys. */

@@ -93,7 +93,7 @@ export async function startNode(
     knownServices: () => known.agent?.knownServices() ?? knownServices,
   })
   const at = Date.now()
-  const load = source.load()
+  const load = source.start()
   const { settings } = load
   if (settings === undefined || !load.mayStart) throw new Error(`may not start: ${JSON.stringify(load.diagnostics)}`)
   const nodeId = resolveNodeId({ nodeId: '', dataDir: options.dev === true ? '' : dataDir })

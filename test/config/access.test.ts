@@ -22,7 +22,7 @@ void t.test("the agent's ACL tokens are read from both current and legacy Consul
     [{ acl: { tokens: { dns: 'x' } } }, 'dns'],
   ]
   for (const [written, kind] of cases) {
-    const tokens = openConf(t, { 'a.json': written }).source.load().settings?.acl.tokens ?? {}
+    const tokens = openConf(t, { 'a.json': written }).load().settings?.acl.tokens ?? {}
     t.strictSame(
       Object.entries(tokens).filter(([, secret]) => secret !== ''),
       [[kind, 'x']],
@@ -33,7 +33,7 @@ void t.test("the agent's ACL tokens are read from both current and legacy Consul
 
 void t.test('enable_token_persistence persists all agent tokens or none; if unset, only on request', async t => {
   const persistenceOf = (acl: object): unknown =>
-    openConf(t, { 'a.json': { acl } }).source.load().settings?.acl.tokenPersistence
+    openConf(t, { 'a.json': { acl } }).load().settings?.acl.tokenPersistence
   t.equal(persistenceOf({}), 'on-request')
   t.equal(persistenceOf({ enable_token_persistence: true }), 'all')
   t.equal(persistenceOf({ enable_token_persistence: false }), 'none')

@@ -26,7 +26,7 @@ void t.test('config keys of current Consul releases are accepted, and the suppor
       },
     },
     ['-grpc-tls-port=8503'],
-  ).source.load()
+  ).load()
   t.strictSame(
     load.diagnostics.filter(({ severity }) => severity === 'error'),
     [],
@@ -39,7 +39,7 @@ void t.test('config keys of current Consul releases are accepted, and the suppor
 })
 
 void t.test('an unknown consul_version is an error, and an unknown request_limits mode is a warning', async t => {
-  const found = (content: object) => openConf(t, { 'agent.json': content }).source.load()
+  const found = (content: object) => openConf(t, { 'agent.json': content }).load()
   t.match(found({ consul_version: '1.15' }).diagnostics, [{ severity: 'error', message: /consul_version/ }])
   const load = found({ limits: { request_limits: { mode: 'strict' } } })
   t.match(load.diagnostics, [{ severity: 'warning' }], findings(load).join())
@@ -47,7 +47,7 @@ void t.test('an unknown consul_version is an error, and an unknown request_limit
 })
 
 void t.test('keys of Consul 2 have no effect, but one that restricts the key exchange is rejected', async t => {
-  const found = (content: object) => openConf(t, { 'agent.json': content }).source.load().diagnostics
+  const found = (content: object) => openConf(t, { 'agent.json': content }).load().diagnostics
   const errors = found({
     token_dirs: '/run/tokens',
     federation_state_anti_entropy_sync_interval: '5s',

@@ -16,7 +16,7 @@ for (const [what, settings, declared, expected] of [
 ] as const)
   t.test(`${what} is an error that prevents the first start`, t => {
     const files = { 'agent.json': { bind_addr: '127.0.0.1', ...settings }, 'data.json': declared }
-    const load = openConf(t, files).source.load()
+    const load = openConf(t, files).load()
     t.strictSame([findings(load), load.mayStart, load.declared.objects.size], [[`data.json:${expected}`], false, 0])
     t.end()
   })
@@ -24,7 +24,7 @@ for (const [what, settings, declared, expected] of [
 t.test('keys that need an agent are warnings and have no effect', t => {
   const check = { ttl: '5s', token: 'b', deregister_critical_service_after: '30s' }
   const service = { name: 'db', token: 'a', enable_tag_override: true, check }
-  const load = openConf(t, { 'data.json': node({ service }) }).source.load()
+  const load = openConf(t, { 'data.json': node({ service }) }).load()
   t.strictSame(
     load.diagnostics.map(({ severity, code, key }) => `${severity} ${code} ${key}`).sort(),
     ['check.deregister_critical_service_after', 'check.token', 'enable_tag_override', 'token'].map(
@@ -44,7 +44,7 @@ t.test('HCL declares the same node as JSON, and a plan names the services and ch
     { id: 'up', ttl: '5s' },
   ]
   const conf = openConf(t, { 'data.json': node({ services: [db, { name: 'old' }], check }) })
-  const before = conf.source.load()
+  const before = conf.load()
   const hcl = `nodes {
     name = "rds"
     address = "db.example.com"
@@ -59,7 +59,7 @@ t.test('HCL declares the same node as JSON, and a plan names the services and ch
     }
   }
   `
-  const after = openConf(t, { 'data.hcl': hcl }).source.load()
+  const after = openConf(t, { 'data.hcl': hcl }).load()
   t.strictSame(
     difference(before.declared, after.declared).map(one => [one.op, one.id, ...changeDetails(one, new SecretValues())]),
     [['change', 'rds', 'remove service old', 'change check service:db', 'add service new']],
@@ -69,7 +69,7 @@ t.test('HCL declares the same node as JSON, and a plan names the services and ch
 
 t.test('a file or change with an external node requires node:read on it and service:read on its services', t => {
   const conf = openConf(t, { 'data.json': {} })
-  const before = conf.source.load()
+  const before = conf.load()
   const after = conf.change({ 'data.json': node({ service: { name: 'db' } }) })
   const report = { ...after, changes: difference(before.declared, after.declared) } as unknown as PlanReport
   const agent = { settings: { nodeName: 'n1' }, services: () => new Map() } as never

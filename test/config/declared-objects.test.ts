@@ -9,7 +9,7 @@ const query = { prepared_queries: [{ name: 'db', service: { service: 'db' } }] }
 
 t.test('a broken file retains its keys, and holds back neither other files nor settings', t => {
   const conf = openConf(t, { 'a.json': key('a'), 'b.json': key('b'), 'log.json': {} })
-  const before = conf.source.load()
+  const before = conf.load()
   const after = conf.change({
     'a.json': { kv: [{ key: 'a' }] },
     'b.json': { ...key('b', '2'), ...query },
@@ -21,13 +21,13 @@ t.test('a broken file retains its keys, and holds back neither other files nor s
     ['change key b', 'add query db'],
   )
   t.equal(after.settings?.log.level, 'debug')
-  t.strictSame([...conf.restart().load().declared.objects.keys()], ['key/a', 'key/b', 'query/db'])
+  t.strictSame([...conf.restart().start().declared.objects.keys()], ['key/a', 'key/b', 'query/db'])
   t.end()
 })
 
 t.test('the file that had a key first retains it', t => {
   const conf = openConf(t, { 'b.json': key('k', 'first') })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'a.json': key('k', 'second') })
   t.strictSame(
     [findings(load), states(load)],
@@ -51,23 +51,23 @@ for (const [what, settings, declared, expected] of [
     const load = openConf(t, {
       'agent.json': { bind_addr: '127.0.0.1', ...settings },
       'data.json': declared,
-    }).source.load()
+    }).load()
     t.strictSame([findings(load), load.mayStart, load.declared.objects.size], [[`data.json:${expected}`], false, 0])
     t.end()
   })
 
 t.test('a file that ran before a restart still runs if the new settings reject one of its keys', t => {
   const conf = openConf(t, { 'data.json': { ...key('a', 'too long'), service: { name: 'web' } } })
-  conf.source.load()
+  conf.load()
   conf.write('agent.json', { limits: { kv_max_value_size: 4 } })
-  const load = conf.restart().load()
+  const load = conf.restart().start()
   t.strictSame([findings(load), [...load.declared.services.keys()]], [['data.json:1:27 error too-long'], ['web']])
   t.end()
 })
 
 t.test('a file beside the config files is not reported as skipped if it holds the value of a key', t => {
   const conf = openConf(t, { 'kv.json': { kv: [{ key: 'ca', file: 'ca.pem' }] }, 'ca.pem': 'PEM', 'other.pem': 'PEM' })
-  t.strictSame(findings(conf.source.load()), ['other.pem:1:1 warning skipped-file'])
+  t.strictSame(findings(conf.load()), ['other.pem:1:1 warning skipped-file'])
   t.end()
 })
 

@@ -130,11 +130,7 @@ const cases: readonly [string, string[], (settings: Settings) => unknown, unknow
 ]
 for (const [name, flags, read, expected] of cases) {
   t.test(name, t => {
-    const load = openConf(
-      t,
-      { 'agent.json': { node_meta: { rack: 'r1' }, recursors: ['192.0.2.9'] } },
-      flags,
-    ).source.load()
+    const load = openConf(t, { 'agent.json': { node_meta: { rack: 'r1' }, recursors: ['192.0.2.9'] } }, flags).load()
     t.ok(load.settings, findings(load).join('\n'))
     if (load.settings !== undefined) t.strictSame(read(load.settings), expected)
     t.end()
@@ -153,15 +149,12 @@ const wrong: readonly [string[], string][] = [
 ]
 for (const [flags, expected] of wrong) {
   t.test(`loading the config with the flag ${flags.join(' ')} gives the diagnostic "${expected}"`, t => {
-    t.strictSame(findings(openConf(t, { 'agent.json': {} }, flags).source.load()), [expected])
+    t.strictSame(findings(openConf(t, { 'agent.json': {} }, flags).load()), [expected])
     t.end()
   })
 }
 
 t.test('the error message for an invalid agent flag names the flag', t => {
-  t.match(
-    openConf(t, { 'agent.json': {} }, ['-http-port=70000']).source.load().diagnostics[0]?.message,
-    /^-http-port: /,
-  )
+  t.match(openConf(t, { 'agent.json': {} }, ['-http-port=70000']).load().diagnostics[0]?.message, /^-http-port: /)
   t.end()
 })

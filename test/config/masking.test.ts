@@ -40,7 +40,7 @@ void t.test('the details of a change mask secrets in names, in old values and in
     nodes: [{ name: 'db', address: '192.0.2.1', services: [{ id: `${version}-${secret}`, name: 'db' }] }],
   })
   const conf = openConf(t, { 'a.json': config('old') })
-  const before = conf.source.load().declared
+  const before = conf.load().declared
   const changes = difference(before, conf.change({ 'a.json': config('new') }).declared)
   t.strictSame(changes.flatMap(change => changeDetails(change, secrets)).sort(), [
     'add service new-<hidden>',

@@ -41,7 +41,7 @@ t.test('a file that a setting names gets no warning, and an unrelated file still
 t.test('a file that a flag names gets no warning', t => {
   const directory = temporaryDirectory(t, { 'muster.pid': '1', 'other.pid': '1' })
   const flags = [`-config-dir=${directory}`, `-pid-file=${path.join(directory, 'muster.pid')}`]
-  t.strictSame(skippedNames(openConf(t, {}, flags).source.load()), ['other.pid'])
+  t.strictSame(skippedNames(openConf(t, {}, flags).load()), ['other.pid'])
   t.end()
 })
 
@@ -57,7 +57,7 @@ t.test('a file is not named by a word of a command, or by another file with the 
   fs.mkdirSync(conf.path('other'))
   conf.write('a.json', { ca_file: conf.path('other/ca.pem'), ...configWith('check.args', ['probe', 'web']) })
   fs.writeFileSync(conf.path('other/ca.pem'), '')
-  t.strictSame(skippedNames(conf.source.load()), ['ca.pem', 'web'])
+  t.strictSame(skippedNames(conf.load()), ['ca.pem', 'web'])
   t.end()
 })
 
@@ -69,7 +69,7 @@ t.test('a subdirectory gets no warning if it is named, or if all its config file
   }
   const kv = ['values/a.json', 'mixed/b.json'].map(file => ({ key: file, file }))
   conf.write('a.json', { ui_config: { dir: conf.path('ui') }, kv })
-  t.strictSame(skippedNames(conf.source.load()), ['mixed'])
+  t.strictSame(skippedNames(conf.load()), ['mixed'])
   t.end()
 })
 

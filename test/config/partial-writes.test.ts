@@ -36,14 +36,14 @@ for (const [kind, text] of [
       'web.json': web(1),
       'checks.json': { check: { name: 'up', service_id: 'web', ttl: '1m' } },
     })
-    conf.source.load()
+    conf.load()
     const emptied = conf.change({ 'web.json': text })
     t.strictSame(services(emptied), ['web:1'])
     t.strictSame(states(emptied), ['checks.json applied', 'web.json last-good'])
     t.strictSame(findings(emptied), ['web.json:1:1 warning empty-file'], "the service's check causes no error")
-    t.strictSame(services(conf.source.load()), ['web:1'], 'an explicit reload retains the service too')
-    t.strictSame(services(conf.source.preview()), ['web:1'])
-    const restarted = conf.restart().load()
+    t.strictSame(services(conf.load()), ['web:1'], 'an explicit reload retains the service too')
+    t.strictSame(services(conf.source.plan(0)), ['web:1'])
+    const restarted = conf.restart().start()
     t.strictSame(services(restarted), ['web:1'])
     t.ok(restarted.mayStart)
     t.strictSame(services(conf.change({ 'web.json': web(2) })), ['web:2'])
@@ -51,7 +51,7 @@ for (const [kind, text] of [
     t.end()
   })
   t.test(`a new config file with only ${kind} declares no services or checks`, t => {
-    const load = openConf(t, { 'web.json': text }).source.load()
+    const load = openConf(t, { 'web.json': text }).load()
     t.ok(load.mayStart)
     t.strictSame(
       [services(load), states(load), findings(load)],
@@ -63,23 +63,23 @@ for (const [kind, text] of [
 
 t.test('the settings of an emptied config file stay in force while other files change', t => {
   const conf = openConf(t, { 'agent.json': { node_name: 'kept' }, 'log.json': { log_level: 'WARN' } })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'agent.json': '', 'log.json': { log_level: 'ERR' } })
   t.match(load.settings, { nodeName: 'kept', log: { level: 'error' } })
   t.notOk(load.settingsRejected)
-  t.match(conf.restart().load().settings, { nodeName: 'kept' })
+  t.match(conf.restart().start().settings, { nodeName: 'kept' })
   t.end()
 })
 
 t.test('a config file that is removed and recreated empty does not fall back to its old content', t => {
   const conf = openConf(t, { 'web.json': web(1) })
-  conf.source.load()
+  conf.load()
   const source = conf.restart()
-  source.load()
+  source.start()
   conf.remove('web.json')
-  t.strictSame(services(source.load()), [], 'removing the file removes the service')
+  t.strictSame(services(source.load({ cause: 'reload', now: 0 })), [], 'removing the file removes the service')
   conf.write('web.json', '')
-  t.strictSame(services(source.load()), [], 'an empty file of that name counts as new')
+  t.strictSame(services(source.load({ cause: 'reload', now: 0 })), [], 'an empty file of that name counts as new')
   t.end()
 })
 
@@ -94,7 +94,7 @@ t.test('a config directory without config files causes a warning and declares no
   t.match(validateText('-', '', 'json').diagnostics, [{ severity: 'warning', code: 'empty-file' }])
   const conf = openConf(t, { 'web.json': web(1) })
   conf.remove('web.json')
-  const load = conf.source.load()
+  const load = conf.load()
   t.ok(load.mayStart)
   t.strictSame(findings(load), [`${path.basename(conf.folder)}:1:1 warning empty-directory`])
   t.strictSame(services(conf.change({ 'web.json': web(1) })), ['web:1'])
@@ -107,11 +107,11 @@ const block = (name: string, port = 1): string => `services { name = "${name}" p
 /** A folder with an HCL file, which is changed at given times. */
 function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Record<string, unknown>> = {}) {
   const conf = openConf(t, { 'a.hcl': text, ...more })
-  conf.source.load()
+  conf.load()
   /** Loads the file at the time `now`, after writing `changed` to it if given. */
   const at = (now: number, changed?: string): ConfigLoad => {
     if (changed !== undefined) conf.write('a.hcl', changed)
-    return conf.source.load(new Set([conf.path('a.hcl')]), now)
+    return conf.onEvent(['a.hcl'], now)
   }
   return { ...conf, at }
 }
@@ -120,17 +120,13 @@ t.test("a service dropped from an HCL file is removed two seconds after the file
   const { at, source, path: pathOf } = hcl(t, block('a') + block('b'))
   const half = at(0, block('a', 2))
   t.strictSame(services(half), ['a:2', 'b:1'], 'a changed service applies at once')
-  t.strictSame(half.waiting, [{ path: pathOf('a.hcl'), at: 2000 }])
+  t.strictSame([half.waiting, half.wakeAt], [[pathOf('a.hcl')], 2000])
   t.strictSame(states(half), ['a.hcl applied'])
-  t.strictSame(services(source.preview()), ['a:2'], 'a preview includes the pending removal')
+  t.strictSame(services(source.plan(0)), ['a:2'], 'a preview includes the pending removal')
   t.strictSame(services(at(1999)), ['a:2', 'b:1'])
   const more = at(1999, block('a', 2) + block('c'))
   t.strictSame(services(more), ['a:2', 'b:1', 'c:1'], 'a new service applies at once')
-  t.strictSame(
-    more.waiting.map(each => each.at),
-    [3999],
-    'each change of the file restarts the delay',
-  )
+  t.equal(more.wakeAt, 3999, 'each change of the file restarts the delay')
   const settled = at(3999)
   t.strictSame(services(settled), ['a:2', 'c:1'])
   t.strictSame(settled.waiting, [])
@@ -152,12 +148,12 @@ t.test('rewriting an HCL file block by block never removes a service', t => {
 t.test('a service dropped from a config file is removed at once for a JSON file or a manual reload', t => {
   const explicit = hcl(t, block('a') + block('b'))
   explicit.at(0, block('a'))
-  const load = explicit.source.load()
+  const load = explicit.load()
   t.strictSame([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
   const json = openConf(t, { 'a.json': { services: [{ name: 'a' }, { name: 'b' }] } })
-  json.source.load()
+  json.load()
   json.write('a.json', { services: [{ name: 'a' }] })
-  t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'with a JSON file')
+  t.strictSame(services(json.onEvent(['a.json'], 0)), ['a:0'], 'with a JSON file')
   const likeJson = hcl(t, '{"service": {"name": "a"}, "check": {"name": "c", "ttl": "1m"}}')
   t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'with JSON syntax in an HCL file')
   t.end()
@@ -168,7 +164,7 @@ t.test('a service dropped from an HCL file can move to another file before its d
     const conf = hcl(t, block('a') + block('b'))
     conf.write('a.hcl', block('a'))
     conf.write(other, { service: { name: 'b', port: 7 } })
-    const load = conf.source.load(new Set([conf.path('a.hcl'), conf.path(other)]), 0)
+    const load = conf.onEvent(['a.hcl', other], 0)
     t.strictSame([services(load), findings(load)], [['a:1', 'b:7'], []], other)
     t.strictSame(services(conf.at(1, block('a', 2))), ['a:2', 'b:7'])
     t.strictSame(services(conf.at(2001)), ['a:2', 'b:7'])
@@ -212,10 +208,10 @@ t.test(
     fs.mkdirSync(path.dirname(target), { recursive: true })
     fs.writeFileSync(target, JSON.stringify(web(1)))
     fs.symlinkSync('rel/current/dep.json', conf.path('dep.json'))
-    const changed = new Set([conf.path('dep.json')])
-    t.strictSame(services(conf.source.load()), ['web:1'])
+    const changed = ['dep.json']
+    t.strictSame(services(conf.load()), ['web:1'])
     fs.rmSync(path.dirname(target), { recursive: true })
-    for (const load of [conf.source.load(changed, 0), conf.source.load()]) {
+    for (const load of [conf.onEvent(changed, 0), conf.load()]) {
       t.strictSame(
         [services(load), states(load), findings(load)],
         [['web:1'], ['dep.json last-good'], ['dep.json:1:1 error dangling-link']],
@@ -223,49 +219,49 @@ t.test(
       t.match(load.diagnostics[0]?.message, /dep\.json is a symbolic link to rel.current.dep\.json, which is not there/)
     }
     fs.mkdirSync(target, { recursive: true })
-    t.match(conf.source.load(changed, 0).diagnostics[0]?.message, /which is a folder/, 'a folder', needs('POSIX links'))
+    t.match(conf.onEvent(changed, 0).diagnostics[0]?.message, /which is a folder/, 'a folder', needs('POSIX links'))
     fs.rmdirSync(target)
-    t.strictSame(services(conf.restart().load()), ['web:1'], 'also after a restart')
+    t.strictSame(services(conf.restart().start()), ['web:1'], 'also after a restart')
     fs.writeFileSync(target, JSON.stringify(web(2)))
-    const back = conf.source.load(changed, 0)
+    const back = conf.onEvent(changed, 0)
     t.strictSame([services(back), findings(back)], [['web:2'], []])
     fs.rmSync(conf.path('dep.json'))
-    conf.source.load(changed, 0)
-    t.strictSame(services(conf.source.load(changed, 3000)), [], 'removing the link removes the service')
+    conf.onEvent(changed, 0)
+    t.strictSame(services(conf.onEvent(changed, 3000)), [], 'removing the link removes the service')
     t.end()
   },
 )
 
 t.test('file events from a moved or replaced config directory remove no services', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'b' } } })
-  conf.source.load()
+  conf.load()
   const away = `${conf.folder}-away`
   t.teardown(() => {
     fs.rmSync(away, { recursive: true, force: true })
   })
-  const all = new Set([conf.path('a.json'), conf.path('b.json')])
+  const all = ['a.json', 'b.json']
   const name = path.basename(conf.folder)
   fs.renameSync(conf.folder, away)
-  for (const load of [conf.source.load(all, 0), conf.source.load(new Set([conf.path('a.json')]), 0)]) {
+  for (const load of [conf.onEvent(all, 0), conf.onEvent(['a.json'], 0)]) {
     t.strictSame([services(load), findings(load)], [['b:0', 'web:1'], [`${name}:1:1 error missing`]])
   }
   fs.mkdirSync(conf.folder)
-  const replaced = conf.source.load(all, 0)
+  const replaced = conf.onEvent(all, 0)
   t.strictSame(
     [services(replaced), findings(replaced)],
     [['b:0', 'web:1'], [`${name}:1:1 error directory-replaced`]],
     'replacing the directory with an empty directory removes nothing either',
   )
-  conf.source.preview()
-  t.strictSame(services(conf.source.load(all, 0)), ['b:0', 'web:1'])
+  conf.source.plan(0)
+  t.strictSame(services(conf.onEvent(all, 0)), ['b:0', 'web:1'])
   conf.write('a.json', web(2))
-  conf.source.load(all, 0)
-  const restored = conf.source.load(all, 3000)
+  conf.onEvent(all, 0)
+  const restored = conf.onEvent(all, 3000)
   t.strictSame([services(restored), findings(restored)], [['web:2'], []])
   fs.rmSync(conf.folder, { recursive: true })
   fs.mkdirSync(conf.folder)
-  t.strictSame(services(conf.source.load(all, 3000)), ['web:2'])
-  t.strictSame(services(conf.source.load()), [], 'an explicit reload accepts the empty directory')
+  t.strictSame(services(conf.onEvent(all, 3000)), ['web:2'])
+  t.strictSame(services(conf.load()), [], 'an explicit reload accepts the empty directory')
   t.end()
 })
 

@@ -101,14 +101,14 @@ t.test('a config in a Kubernetes volume is reloaded when its ..data link is swap
   }
   version('..v1', 1)
   fs.symlinkSync('..data/web.json', conf.path('web.json'))
-  t.equal(conf.source.load().declared.services.get('web')?.definition.port, 1)
+  t.equal(conf.load().declared.services.get('web')?.definition.port, 1)
   t.strictSame(
-    conf.source.watchTargets.folders,
+    conf.source.directories,
     [conf.folder, fs.realpathSync(conf.path('..v1'))],
     'the link targets are watched too',
   )
   version('..v2', 2)
-  const load = conf.source.load(new Set([conf.path('..data')]))
+  const load = conf.onEvent(['..data'])
   t.equal(load.declared.services.get('web')?.definition.port, 2)
   t.strictSame(states(load), ['web.json applied'])
   t.end()
@@ -118,13 +118,17 @@ t.test('a config file named on the command line is watched, and its services sta
   const conf = openConf(t, { 'web.json': web(1) })
   const file = conf.path('web.json')
   const source = conf.restart({ paths: [file] })
-  t.equal(source.load().declared.services.get('web')?.definition.port, 1)
-  t.strictSame(source.watchTargets, { folders: [], files: [file] })
+  t.equal(source.start().declared.services.get('web')?.definition.port, 1)
+  t.strictSame(source.directories, [])
   fs.rmSync(file)
-  const gone = source.load(new Set([file]))
+  const gone = source.load({ cause: 'file-event', changed: new Set([file]), now: 0 })
   t.equal(gone.declared.services.get('web')?.definition.port, 1, 'the service of the missing file stays')
   t.strictSame(findings(gone), ['web.json:1:1 error missing'])
   fs.writeFileSync(file, web(2))
-  t.equal(source.load(new Set([file])).declared.services.get('web')?.definition.port, 2)
+  t.equal(
+    source.load({ cause: 'file-event', changed: new Set([file]), now: 0 }).declared.services.get('web')?.definition
+      .port,
+    2,
+  )
   t.end()
 })

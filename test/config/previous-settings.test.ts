@@ -39,7 +39,7 @@ const damages: Record<string, (conf: Conf, name: string) => void> = {
 
 for (const [what, damage] of Object.entries(damages))
   for (const when of ['reload', 'restart'] as const) {
-    const load = (conf: Conf) => (when === 'reload' ? conf.source : conf.restart()).load()
+    const load = (conf: Conf) => (when === 'reload' ? conf.load() : conf.restart().start())
     const options = what === 'a dangling link' ? needsSymlinks : {}
 
     void t.test(
@@ -47,7 +47,7 @@ for (const [what, damage] of Object.entries(damages))
       options,
       async t => {
         const conf = openConf(t, { 'web.json': web })
-        conf.source.load()
+        conf.load()
         conf.write('listen.json', { client_addr: '0.0.0.0', service: { name: 'db' } })
         damage(conf, 'security.json')
         const blocked = load(conf)
@@ -58,7 +58,7 @@ for (const [what, damage] of Object.entries(damages))
           blocked.diagnostics.find(({ code }) => code === 'settings-held')?.message,
           /client_addr.*security\.json/,
         )
-        t.strictSame(conf.restart().load().settings?.addresses.http, ['127.0.0.1'], 'also at the next start')
+        t.strictSame(conf.restart().start().settings?.addresses.http, ['127.0.0.1'], 'also at the next start')
         conf.write('security.json', acl)
         t.match(load(conf).settings, { addresses: { http: ['0.0.0.0'] }, acl: { enabled: true } })
       },
@@ -69,11 +69,11 @@ for (const [what, damage] of Object.entries(damages))
       options,
       async t => {
         const conf = openConf(t, { 'security.json': acl, 'web.json': web })
-        conf.source.load()
+        conf.load()
         conf.remove('security.json')
         damage(conf, '10-security.json')
         t.equal(load(conf).settings?.acl.enabled, when === 'reload' ? true : undefined)
-        t.equal(conf.restart().load().mayStart, false)
+        t.equal(conf.restart().start().mayStart, false)
       },
     )
   }
@@ -89,19 +89,19 @@ for (const [name, change] of Object.entries(securityChanges))
   for (const broken of ['new.json', 'agent.json'])
     void t.test(`the agent does not start if "${name}" was changed and ${broken} has a syntax error`, async t => {
       const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
-      conf.source.load()
+      conf.load()
       conf.write('security.json', change)
       conf.write(broken, '{a b}')
-      const load = conf.restart().load()
+      const load = conf.restart().start()
       t.strictSame([load.mayStart, errors(load)], [false, ['security-held', 'syntax']])
       t.match(load.diagnostics[0]?.message, `because ${name} changed`)
     })
 
 void t.test('with a broken config file, adding a flag like -client prevents a restart; -node does not', async t => {
   const conf = openConf(t, { 'web.json': web })
-  conf.source.load()
+  conf.load()
   conf.write('security.json', '{a b}')
-  const start = (flag: string) => conf.restart({ flags: parseFlags(agentFlags, [flag]) }).load().mayStart
+  const start = (flag: string) => conf.restart({ flags: parseFlags(agentFlags, [flag]) }).start().mayStart
   t.strictSame(['-client=0.0.0.0', '-enable-script-checks', '-hcl=acl {', '-node=other'].map(start), [
     ...[false, false, false],
     true,
@@ -110,14 +110,14 @@ void t.test('with a broken config file, adding a flag like -client prevents a re
 
 void t.test("a broken config file blocks other files' new settings only if it has a key such as acl", async t => {
   const conf = openConf(t, { 'web.json': web })
-  conf.source.load()
+  conf.load()
   t.equal(conf.change({ 'web.json': '{service: {', 'a.json': { log_level: 'WARN' } }).settings?.log.level, 'warn')
   t.equal(conf.change({ 'web.json': '{acl: {', 'a.json': { log_level: 'ERROR' } }).settings?.log.level, 'warn')
 })
 
 void t.test('a new config file with a syntax error gives only that error if no agent setting changed', async t => {
   const conf = openConf(t, { 'a.json': { log_level: 'WARN' } })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'web.json': '{service: {' })
   t.strictSame([load.settingsRejected, errors(load)], [false, ['syntax']])
 })
@@ -128,7 +128,7 @@ void t.test('with a broken config, the agent starts from last good file copies i
     conf.remembered.set(conf.path(name), fs.readFileSync(conf.path(name), 'utf8'))
   conf.write('a.json', '{a b}')
   conf.remove('b.json')
-  t.match(conf.restart().load(), { mayStart: true, settings: { log: { level: 'warn' }, acl: { enabled: true } } })
+  t.match(conf.restart().start(), { mayStart: true, settings: { log: { level: 'warn' }, acl: { enabled: true } } })
 })
 
 void t.test(
@@ -148,7 +148,7 @@ void t.test(
         const valid = new Set([describe({}, false)])
         const violations = []
         let source = conf.source
-        source.load()
+        source.start()
         for (let step = 0; step < 25; step++) {
           for (let edits = pick([1, 2, 3]); edits > 0; edits--) {
             const [name, other] = [pick(names), pick(names)]
@@ -178,7 +178,7 @@ void t.test(
           const persisted = new Map(conf.remembered)
           const isStart = random() < 0.6
           const next = isStart ? conf.restart() : source
-          const { settings, mayStart } = next.load()
+          const { settings, mayStart } = isStart ? next.start() : next.load({ cause: 'reload', now: 0 })
           if (settings === undefined || (isStart && !mayStart)) {
             // A start that fails persists nothing.
             conf.remembered.clear()
@@ -201,7 +201,7 @@ void t.test(
 void t.test('a broken file that replaces a good one blocks new settings if it shows a security block', async t => {
   for (const block of ['acl', 'encrypt', 'tls', 'join_token_file']) {
     const conf = openConf(t, { 'web.json': web })
-    conf.source.load()
+    conf.load()
     const load = conf.change({ 'web.json': `{"${block}": {`, 'a.json': { client_addr: '0.0.0.0' } })
     t.strictSame(load.settings?.addresses.http, ['127.0.0.1'], block)
   }
@@ -210,16 +210,16 @@ void t.test('a broken file that replaces a good one blocks new settings if it sh
 void t.test('the agent does not start with previous settings whose references no longer resolve', async t => {
   const config = { acl: { enabled: true, tokens: { agent: '${TOKEN}' } } }
   const conf = openConf(t, { 'agent.json': config }, [], { expandFrom: { TOKEN: 'a' } })
-  t.ok(conf.source.load().mayStart)
+  t.ok(conf.load().mayStart)
   conf.write('agent.json', '{a b}')
-  t.equal(conf.restart({ expandFrom: {} }).load().settings, undefined)
+  t.equal(conf.restart({ expandFrom: {} }).start().settings, undefined)
 })
 
 void t.test('while settings are held, acl.declared applies only if it is valid and revokes something', async t => {
   const declare = (...policies: readonly object[]) => ({ acl: { enabled: true, declared: { policies } } })
   const [a, b, c] = ['a', 'b', 'c'].map(name => ({ name, rules: '' })) as [object, object, object]
   const conf = openConf(t, { 'acl.json': declare(a, b) })
-  conf.source.load()
+  conf.load()
   const namesAfter = (content: object) =>
     Array.from(conf.change({ 'acl.json': content }).declared.access.values(), ({ definition }) => definition.name)
   conf.change({ 'broken.json': '{acl: {' })
@@ -230,10 +230,10 @@ void t.test('while settings are held, acl.declared applies only if it is valid a
 
 void t.test('a config directory that cannot be listed prevents a start, and removes nothing at a reload', async t => {
   const conf = openConf(t, { 'web.json': web })
-  conf.source.load()
+  conf.load()
   failOn(t, 'readdirSync', conf.folder)
   conf.remove('web.json')
-  t.strictSame([...conf.source.load().declared.services.keys()], ['web'])
-  t.equal(conf.restart().load().mayStart, false)
+  t.strictSame([...conf.load().declared.services.keys()], ['web'])
+  t.equal(conf.restart().start().mayStart, false)
   t.ok(conf.remembered.has(conf.path('web.json')), 'the last good content is retained')
 })

@@ -4,7 +4,7 @@ import { findings, openConf } from './support.js'
 
 t.test('REVISION is one trimmed line, and is never configuration', async t => {
   const conf = openConf(t, { 'web.json': { service: { name: 'web' } } }, ['-dev'], { format: 'json' })
-  conf.source.load()
+  conf.load()
   const warning = ['REVISION:1:1 warning skipped-file']
   const table = [
     ['4f2a91c\n', '4f2a91c', []],
@@ -20,20 +20,24 @@ t.test('REVISION is one trimmed line, and is never configuration', async t => {
   for (const [content, revision, diagnostics] of table) {
     fs.writeFileSync(conf.path('REVISION'), content)
     // The second load of each content is incremental.
-    for (const load of [1, 2].map(() => conf.source.load(new Set([conf.path('REVISION')]))))
+    for (const load of [1, 2].map(() => conf.onEvent(['REVISION'])))
       t.strictSame([load.revisionFiles[0]?.revision, findings(load), load.files.length], [revision, diagnostics, 1])
   }
 })
 
 t.test('a new revision is loaded together with the edits whose events were lost', async t => {
   const conf = openConf(t, { 'a.json': { service: { name: 'a' } }, 'c.json': {} }, ['-dev'])
-  conf.source.load()
+  conf.load()
   conf.write('a.json', { service: { name: 'edited' } })
   conf.write('REVISION', 'aaa')
-  t.strictSame(conf.source.readFiles.listDifferences(), [conf.path('REVISION')], 'polling finds it')
+  t.strictSame(conf.source.listDifferences(), [conf.path('REVISION')], 'polling finds it')
   conf.write('b.json', { service: { name: 'added' } })
-  t.strictSame(conf.source.load(new Set()).revisionFiles, [], 'a load that reads no file does not read it')
+  t.strictSame(
+    conf.source.load({ cause: 'timer', now: 0 }).revisionFiles,
+    [],
+    'a load that reads no file does not read it',
+  )
   t.strictSame([...conf.change({ 'c.json': {} }).declared.services.keys()].sort(), ['added', 'edited'])
-  t.strictSame(conf.source.readFiles.listDifferences(), [])
+  t.strictSame(conf.source.listDifferences(), [])
   t.strictSame(conf.change({ REVISION: undefined }).revisionFiles, [])
 })

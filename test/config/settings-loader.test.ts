@@ -5,14 +5,14 @@ import { openConf } from './support.js'
 
 void t.test('an invalid flag prevents a start, also if previous settings exist', async t => {
   const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
-  conf.source.load()
-  const load = conf.restart({ flags: parseFlags(agentFlags, ['-node-meta=x']) }).load()
+  conf.load()
+  const load = conf.restart({ flags: parseFlags(agentFlags, ['-node-meta=x']) }).start()
   t.strictSame([load.mayStart, load.settings], [false, undefined])
 })
 
 void t.test('settings from -hcl, which may be secrets, are not persisted', async t => {
   const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } }, ['-hcl', 'acl { tokens { agent = "hunter2" } }'])
-  t.equal(conf.source.load().settings?.acl.tokens.agent, 'hunter2')
+  t.equal(conf.load().settings?.acl.tokens.agent, 'hunter2')
   t.match([...conf.remembered.values()].join(), /log_level/)
   t.notMatch([...conf.remembered.values()].join(), /hunter2/)
 })
@@ -25,7 +25,7 @@ void t.test(
     })
     const namesAfter = (files: Readonly<Record<string, unknown>>) => {
       const conf = openConf(t, { 'acl.json': declare('a', 'b') })
-      conf.source.load()
+      conf.load()
       const { declared, settingsRejected } = conf.change(files)
       t.ok(settingsRejected)
       return Array.from(declared.access.values(), ({ definition }) => definition.name)
@@ -43,17 +43,17 @@ void t.test('scripts are disabled unless a setting enables them', async t => {
     [{ enable_script_checks: true }, true],
     [{ enable_local_script_checks: true }, true],
   ] as const) {
-    const load = openConf(t, { 'agent.json': settings, 'check.json': { check } }).source.load()
+    const load = openConf(t, { 'agent.json': settings, 'check.json': { check } }).load()
     t.strictSame([load.mayStart, load.declared.checks.has('script')], [mayStart, mayStart], JSON.stringify(settings))
   }
 })
 
 void t.test('the agent does not start without its ACLs if the previous settings no longer parse', async t => {
   const conf = openConf(t, { 'agent.json': { acl: { enabled: true } } })
-  conf.source.load()
+  conf.load()
   for (const [key, text] of conf.remembered) conf.remembered.set(key, text.replace('true', 'true true'))
   conf.write('agent.json', '{a b}')
-  t.equal(conf.restart().load().settings, undefined)
+  t.equal(conf.restart().start().settings, undefined)
 })
 
 void t.test('a half-written HCL file is not recorded together with newer settings of another file', async t => {
@@ -61,10 +61,10 @@ void t.test('a half-written HCL file is not recorded together with newer setting
     'a.hcl': 'service { name = "web" }\nlog_level = "WARN"',
     'b.json': { node_name: 'first' },
   })
-  conf.source.load()
+  conf.load()
   conf.write('a.hcl', 'log_level = "WARN"')
   conf.write('b.json', { node_name: 'second' })
-  conf.source.load(new Set(['a.hcl', 'b.json'].map(conf.path)), 0)
+  conf.onEvent(['a.hcl', 'b.json'])
   const recorded = [...conf.remembered].filter(([key]) => key !== conf.path('b.json')).join()
   t.strictSame([recorded.includes('first'), recorded.includes('second')], [true, false])
 })

@@ -15,7 +15,7 @@ t.test('the first load applies all config files and warns about skipped and empt
     'empty.json': '',
     'notes.txt': 'x',
   })
-  const load = conf.source.load()
+  const load = conf.load()
   t.strictSame(states(load), ['a.hcl applied', 'b.json applied', 'empty.json applied'], 'in byte order of names')
   t.strictSame([...load.declared.services.keys()], ['api', 'web'])
   t.strictSame([...load.declared.checks.keys()], ['disk'])
@@ -30,7 +30,7 @@ t.test('the first load applies all config files and warns about skipped and empt
     ...['a.hcl', 'b.json', 'empty.json'].map(conf.path),
   ])
   t.strictSame(
-    findings(conf.source.load()),
+    findings(conf.load()),
     ['notes.txt:1:1 warning skipped-file', 'empty.json:1:1 warning empty-file'],
     'the warnings are repeated at each load',
   )
@@ -39,7 +39,7 @@ t.test('the first load applies all config files and warns about skipped and empt
 
 t.test('the location of a service in its config file is a plain object with file, line and column', t => {
   const conf = openConf(t, { 'a.json': '\n\n  {"service": {"name": "web"}}' })
-  const origin = conf.source.load().declared.services.get('web')?.origin
+  const origin = conf.load().declared.services.get('web')?.origin
   t.equal(JSON.stringify(origin), JSON.stringify({ file: conf.path('a.json'), line: 3, column: 15 }))
   t.strictSame({ ...origin }, { file: conf.path('a.json'), line: 3, column: 15 })
   t.end()
@@ -51,8 +51,8 @@ t.test('a reload reuses the objects of unchanged agent settings and service defi
     'b.json': { service: { name: 'api' } },
     'agent.json': { log_level: 'WARN' },
   })
-  const before = conf.source.load()
-  const again = conf.source.load()
+  const before = conf.load()
+  const again = conf.load()
   t.equal(again.settings, before.settings)
   t.equal(again.declared.services.get('web'), before.declared.services.get('web'))
   t.strictSame(difference(before.declared, again.declared), [])
@@ -69,7 +69,7 @@ t.test('a reload reuses the objects of unchanged agent settings and service defi
 
 t.test('an incremental config load picks up added, removed and renamed files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
-  conf.source.load()
+  conf.load()
   t.strictSame([...conf.change({ 'b.json': { service: { name: 'api' } } }).declared.services.keys()], ['web', 'api'])
   t.strictSame(
     states(conf.change({ '0.json': { service: { name: 'zero' } } })),
@@ -79,7 +79,7 @@ t.test('an incremental config load picks up added, removed and renamed files', t
   t.strictSame([...conf.change({ 'a.json': undefined }).declared.services.keys()], ['zero', 'api'])
   t.notOk(conf.remembered.has(conf.path('a.json')), 'a removed file is forgotten')
   fs.renameSync(conf.path('b.json'), conf.path('c.json'))
-  const renamed = conf.source.load(new Set([conf.path('c.json'), conf.path('b.json')]))
+  const renamed = conf.onEvent(['c.json', 'b.json'])
   t.strictSame(states(renamed), ['0.json applied', 'c.json applied'])
   t.strictSame(findings(renamed), [])
   t.strictSame(findings(conf.change({ 'readme.txt': 'x' })), ['readme.txt:1:1 warning skipped-file'])
@@ -88,9 +88,9 @@ t.test('an incremental config load picks up added, removed and renamed files', t
     ['.web.json:1:1 warning skipped-file'],
     'a hidden file gets a warning, because Consul would read it',
   )
-  t.match(conf.source.load().diagnostics, [{ message: `${conf.path('.web.json')} is not read: it is hidden` }])
+  t.match(conf.load().diagnostics, [{ message: `${conf.path('.web.json')} is not read: it is hidden` }])
   conf.remove('.web.json')
-  t.strictSame(findings(conf.source.load()), [])
+  t.strictSame(findings(conf.load()), [])
   t.strictSame(
     findings(
       conf.change({ '.#web.json': 'x', '._web.json': 'x', '.c.json.swp': 'x', 'c.json~': 'x', '#c.json#': 'x' }),
@@ -102,7 +102,7 @@ t.test('an incremental config load picks up added, removed and renamed files', t
 
 t.test('a broken config file falls back to its last good content while other files apply', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api', port: 1 } } })
-  const before = conf.source.load()
+  const before = conf.load()
   const broken = conf.change({
     'a.json': '{"service": {"name": "web", "port": 2}',
     'b.json': { service: { name: 'api', port: 2 } },
@@ -135,7 +135,7 @@ t.test('a broken config file falls back to its last good content while other fil
 
 t.test('a new config file that is broken is rejected and does not affect other files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'new.json': '{' })
   t.strictSame(states(load), ['a.json applied', 'new.json refused'])
   t.strictSame([...load.declared.services.keys()], ['web'])
@@ -144,13 +144,13 @@ t.test('a new config file that is broken is rejected and does not affect other f
 
 t.test('a broken config file prevents the first start of an agent, but not a restart', t => {
   const conf = openConf(t, { 'a.json': web(1), 'bad.json': '{' })
-  t.notOk(conf.source.load().mayStart)
+  t.notOk(conf.load().mayStart)
   t.strictSame([...conf.remembered.keys()], ['-settings', '-removals', conf.path('a.json')])
   const other = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api' } } })
-  t.ok(other.source.load().mayStart)
+  t.ok(other.load().mayStart)
   other.write('a.json', '{')
   other.write('new.json', '[')
-  const restarted = other.restart().load()
+  const restarted = other.restart().start()
   t.ok(restarted.mayStart)
   t.strictSame(states(restarted), ['a.json last-good', 'b.json applied', 'new.json refused'])
   t.equal(restarted.declared.services.get('web')?.definition.port, 1, 'from the last good content')
@@ -160,13 +160,13 @@ t.test('a broken config file prevents the first start of an agent, but not a res
 
 t.test('if two config files declare one service ID, the file that had the ID first wins', t => {
   const conf = openConf(t, { 'b.json': web(1) })
-  const before = conf.source.load()
+  const before = conf.load()
   const load = conf.change({ 'a.json': web(2) })
   t.strictSame(states(load), ['a.json refused', 'b.json applied'], 'although a.json comes first')
   t.equal(load.declared.services.get('web'), before.declared.services.get('web'))
   t.strictSame(findings(load), ['a.json:1:12 error duplicate-id'])
   t.equal(load.diagnostics[0]?.other?.file, conf.path('b.json'))
-  t.strictSame(states(conf.restart().load()), ['a.json refused', 'b.json applied'], 'also after a restart')
+  t.strictSame(states(conf.restart().start()), ['a.json refused', 'b.json applied'], 'also after a restart')
   const moved = conf.change({ 'b.json': undefined })
   t.strictSame(states(moved), ['a.json applied'])
   t.equal(moved.declared.services.get('web')?.definition.port, 2)
@@ -175,7 +175,7 @@ t.test('if two config files declare one service ID, the file that had the ID fir
 
 t.test("a config file that claims another file's service ID falls back to its last good content", t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api' } } })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'b.json': { services: [{ name: 'api', port: 5 }, { name: 'web' }] } })
   t.strictSame(states(load), ['a.json applied', 'b.json last-good'])
   t.equal(load.declared.services.get('api')?.definition.port, 0)
@@ -188,45 +188,45 @@ t.test('top-level checks and service checks share one ID namespace', t => {
     'a.json': { service: { name: 'web', check: { ttl: '5s' } } },
     'b.json': { check: { id: 'service:web', name: 'x', ttl: '5s' } },
   })
-  t.strictSame(findings(conf.source.load()), ['b.json:1:10 error duplicate-id'])
+  t.strictSame(findings(conf.load()), ['b.json:1:10 error duplicate-id'])
   t.end()
 })
 
 t.test("a config file's check stays declared, with an error, while its service is gone", t => {
   const bound = { check: { name: 'x', ttl: '5s', service_id: 'web' } }
   const conf = openConf(t, { 'a.json': web(1), 'b.json': bound })
-  t.strictSame(findings(conf.source.load()), [])
+  t.strictSame(findings(conf.load()), [])
   const load = conf.change({ 'a.json': undefined })
   t.strictSame(findings(load), ['b.json:1:46 error unknown-service'])
   t.strictSame([...load.declared.checks.keys()], ['x'])
-  t.strictSame([...load.undeclaredServices], ['web'])
+  t.strictSame([...load.undeclaredServices.keys()], ['web'])
   const back = conf.change({ 'a.json': web(1) })
   t.strictSame([findings(back), [...back.savedFiles], back.undeclaredServices.size], [[], [conf.path('a.json')], 0])
   const registered = openConf(t, { 'b.json': bound }, [], { knownServices: () => ['web'] })
-  t.strictSame(findings(registered.source.load()), ['b.json:1:46 warning undeclared-service'])
+  t.strictSame(findings(registered.load()), ['b.json:1:46 warning undeclared-service'])
   t.end()
 })
 
 t.test('script checks require enable_script_checks or enable_local_script_checks', t => {
   const script = { service: { name: 'web', check: { args: ['true'], interval: '5s' } } }
-  const rejected = openConf(t, { 'a.json': script }).source.load()
+  const rejected = openConf(t, { 'a.json': script }).load()
   t.strictSame(findings(rejected), ['a.json:1:42 error scripts-disabled'])
   t.notOk(rejected.mayStart)
   t.strictSame([...rejected.declared.services.keys()], [])
   for (const flag of ['-enable-script-checks', '-enable-local-script-checks'])
-    t.ok(openConf(t, { 'a.json': script }, [flag]).source.load().mayStart, flag)
+    t.ok(openConf(t, { 'a.json': script }, [flag]).load().mayStart, flag)
   const conf = openConf(t, { 'a.json': script, 'agent.json': { enable_local_script_checks: true } })
-  conf.source.load()
+  conf.load()
   const off = conf.change({ 'agent.json': {} })
   t.strictSame(findings(off), ['a.json:1:42 error scripts-disabled'])
   t.strictSame([...off.declared.services.keys()], ['web'], 'a reload does not remove the running service')
-  t.notOk(conf.restart().load().mayStart, 'a restart fails')
+  t.notOk(conf.restart().start().mayStart, 'a restart fails')
   t.end()
 })
 
 t.test('a reload that enables local script checks loads them, and requests no restart', t => {
   const conf = openConf(t, { 'agent.json': {} })
-  const before = conf.source.load().settings ?? assert.fail()
+  const before = conf.load().settings ?? assert.fail()
   const { settings = assert.fail(), declared } = conf.change({
     'agent.json': { enable_local_script_checks: true },
     'a.json': { check: { name: 'up', args: ['true'], interval: '5s' } },
@@ -245,7 +245,7 @@ t.test('one invalid setting makes a reload reject all setting changes, but still
     'more.json': { node_meta: { a: '1' } },
     'web.json': web(1),
   })
-  const before = conf.source.load()
+  const before = conf.load()
   const load = conf.change({
     'agent.json': { log_level: 'LOUD' },
     'more.json': { node_meta: { a: '2' } },
@@ -256,8 +256,8 @@ t.test('one invalid setting makes a reload reject all setting changes, but still
   t.equal(load.declared.services.get('web')?.definition.port, 2, 'service changes still apply')
   t.strictSame(states(load), ['agent.json last-good', 'more.json last-good', 'web.json applied'])
   t.match(load.diagnostics[0], { code: 'not-allowed', at: { file: conf.path('agent.json'), line: 1 } })
-  t.ok(conf.restart().load().mayStart, 'a restart uses the last good settings')
-  t.equal(conf.restart().load().settings?.nodeMeta.a, '1')
+  t.ok(conf.restart().start().mayStart, 'a restart uses the last good settings')
+  t.equal(conf.restart().start().settings?.nodeMeta.a, '1')
   const repaired = conf.change({ 'agent.json': { log_level: 'ERR' } })
   t.equal(repaired.settings?.nodeMeta.a, '2')
   t.equal(repaired.settings?.log.level, 'error')
@@ -267,7 +267,7 @@ t.test('one invalid setting makes a reload reject all setting changes, but still
 
 t.test('a config file with an invalid setting falls back to its previous settings and services', t => {
   const conf = openConf(t, { 'all.json': { log_level: 'WARN', service: { name: 'web', port: 1 } } })
-  conf.source.load()
+  conf.load()
   const load = conf.change({ 'all.json': { log_level: 5, service: { name: 'web', port: 2 } } })
   t.strictSame(states(load), ['all.json last-good'])
   t.equal(load.declared.services.get('web')?.definition.port, 1)
@@ -277,7 +277,7 @@ t.test('a config file with an invalid setting falls back to its previous setting
 })
 
 t.test('an invalid setting prevents the first start of an agent', t => {
-  const load = openConf(t, { 'agent.json': { log_level: 'LOUD' } }).source.load()
+  const load = openConf(t, { 'agent.json': { log_level: 'LOUD' } }).load()
   t.equal(load.settings, undefined)
   t.notOk(load.mayStart)
   t.end()
@@ -289,7 +289,7 @@ t.test('a settings diff separates reloadable changes from those that need a rest
     { '1.json': '{\n "recursors": ["192.0.2.1"], "log_level": "WARN" }', '2.json': { recursors: ['192.0.2.2'] } },
     ['-recursor=192.0.2.9', '-log-level=ERR'],
   )
-  const load = conf.source.load()
+  const load = conf.load()
   t.strictSame(load.settings?.recursors, ['192.0.2.9:53', '192.0.2.1:53', '192.0.2.2:53'], 'flags first')
   t.strictSame(load.settingOrigin('recursors[1]'), { file: conf.path('1.json'), line: 2, column: 16 })
   t.equal(load.settings?.log.level, 'error')
@@ -310,7 +310,7 @@ t.test('a settings diff separates reloadable changes from those that need a rest
 
 t.test('check_output_max_size applies to checks that are declared in other config files', t => {
   const conf = openConf(t, { 'web.json': { service: { name: 'web', check: { ttl: '5s' } } } })
-  t.equal(conf.source.load().declared.services.get('web')?.definition.checks[0]?.outputMaxSize, 4096)
+  t.equal(conf.load().declared.services.get('web')?.definition.checks[0]?.outputMaxSize, 4096)
   t.equal(
     conf.change({ 'agent.json': { check_output_max_size: 100 } }).declared.services.get('web')?.definition.checks[0]
       ?.outputMaxSize,
@@ -321,11 +321,11 @@ t.test('check_output_max_size applies to checks that are declared in other confi
 
 t.test('an unreadable config file falls back to its last good content', needsSymlinks, t => {
   const conf = openConf(t, { 'a.json': web(1) })
-  conf.source.load()
+  conf.load()
   conf.remove('a.json')
   // A link to itself cannot be read by anyone, the superuser included.
   fs.symlinkSync('a.json', conf.path('a.json'))
-  const load = conf.source.load(new Set([conf.path('a.json')]))
+  const load = conf.onEvent(['a.json'])
   t.strictSame(states(load), ['a.json last-good'])
   t.strictSame(findings(load), ['a.json:1:1 error unreadable'])
   t.equal(load.declared.services.get('web')?.definition.port, 1)
@@ -334,25 +334,25 @@ t.test('an unreadable config file falls back to its last good content', needsSym
 
 t.test('a config directory that disappears is an error and removes no services', t => {
   const conf = openConf(t, { 'a.json': web(1) })
-  conf.source.load()
+  conf.load()
   fs.renameSync(conf.folder, `${conf.folder}-away`)
   t.teardown(() => {
     fs.rmSync(`${conf.folder}-away`, { recursive: true, force: true })
   })
-  const load = conf.source.load()
+  const load = conf.load()
   t.strictSame([...load.declared.services.keys()], ['web'])
   t.strictSame(findings(load), [`${path.basename(conf.folder)}:1:1 error missing`])
   fs.renameSync(`${conf.folder}-away`, conf.folder)
-  t.strictSame(findings(conf.source.load()), [])
+  t.strictSame(findings(conf.load()), [])
   t.end()
 })
 
 t.test('a dry run of a config load returns the new services and settings without changing any state', t => {
   const conf = openConf(t, { 'a.json': web(1), 'agent.json': { log_level: 'WARN' } })
-  const before = conf.source.load()
+  const before = conf.load()
   conf.write('a.json', web(2))
   conf.write('agent.json', { log_level: 'ERR' })
-  const preview = conf.source.preview()
+  const preview = conf.source.plan(0)
   t.equal(preview.declared.services.get('web')?.definition.port, 2)
   t.equal(preview.settings?.log.level, 'error')
   t.equal(conf.remembered.get(conf.path('a.json')), JSON.stringify(web(1)))
@@ -368,7 +368,7 @@ t.test('a dry run of a config load returns the new services and settings without
 
 t.test('a reload that enables verify_outgoing without encrypt on a clustered server is rejected', t => {
   const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
-  const before = conf.source.load().settings
+  const before = conf.load().settings
   const { settings, settingsRejected, diagnostics } = conf.change({
     'acl.json': {
       verify_outgoing: true,
@@ -394,7 +394,7 @@ t.test("the agent's previous role (server or client) is read from its data direc
     return { etcd: false, role: queried.length === 1 ? ('client' as const) : undefined }
   }
   const conf = openConf(t, { 'agent.json': { data_dir: '/tmp/a', advertise_addr: '10.0.0.1' } }, [], { history })
-  t.equal(conf.source.load().settings?.engine, 'none')
+  t.equal(conf.load().settings?.engine, 'none')
   t.equal(
     conf.change({ 'more.json': { log_level: 'WARN' } }).settings?.engine,
     'none',

@@ -15,7 +15,11 @@ export interface Conf {
   readonly path: (name: string) => string
   readonly write: (name: string, content: unknown) => void
   readonly remove: (name: string) => void
-  /** Changes files (undefined removes) and loads just these. */
+  /** Starts the source, or requests a reload if it has started. */
+  load(): ConfigLoad
+  /** Loads the named files as after their events. `now` is in ms. */
+  onEvent(names: readonly string[], now?: number): ConfigLoad
+  /** Changes files (undefined removes) and requests a reload. */
   change(files: Readonly<Record<string, unknown>>): ConfigLoad
   /** Simulates a restart: a new source for the same folder and the same last good store. */
   restart(input?: Partial<SourceInput>): ConfigSource
@@ -65,16 +69,24 @@ export function openConf(
   }
   for (const [name, content] of Object.entries(files)) conf.write(name, content)
   const source = open()
+  let isStarted = false
+  const load = (): ConfigLoad => {
+    if (isStarted) return source.load({ cause: 'reload', now: 0 })
+    isStarted = true
+    return source.start()
+  }
   return {
     ...conf,
     source,
+    load,
+    onEvent: (names, now = 0) => source.load({ cause: 'file-event', changed: new Set(names.map(conf.path)), now }),
     restart: open,
     change: changed => {
       for (const [name, content] of Object.entries(changed)) {
         if (content === undefined) conf.remove(name)
         else conf.write(name, content)
       }
-      return source.load(new Set(Object.keys(changed).map(conf.path)))
+      return load()
     },
   }
 }

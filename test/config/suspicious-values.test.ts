@@ -183,7 +183,7 @@ t.test('a warning quotes no part of the value', t => {
 
 t.test('an agent starts with suspicious values in files and flags, and uses them as written', t => {
   const flags = ['-log-file=~/log/', '-retry-join-wan=exec=$HOME/servers']
-  const load = openConf(t, { 'a.json': { snapshots: { directory: 's3://backups' } } }, flags).source.load()
+  const load = openConf(t, { 'a.json': { snapshots: { directory: 's3://backups' } } }, flags).load()
   t.strictSame(findings(load), [
     'warning suspicious-value',
     'warning suspicious-value',

@@ -9,7 +9,7 @@ export function watchedConf(t: Test, files: Files, onLoad: (load: ConfigLoad) =>
   const conf = openConf(t, files)
   let { source } = conf
   let now = 0
-  let load = source.load()
+  let load = source.start()
   const loaded = (next: ConfigLoad): ConfigLoad => {
     onLoad(next)
     return (load = next)
@@ -26,19 +26,19 @@ export function watchedConf(t: Test, files: Files, onLoad: (load: ConfigLoad) =>
     write,
     change: (changed: Files): ConfigLoad => {
       write(changed)
-      return loaded(source.load(new Set(Object.keys(changed).map(conf.path)), now))
+      return loaded(source.load({ cause: 'file-event', changed: new Set(Object.keys(changed).map(conf.path)), now }))
     },
     wait: (ms: number): ConfigLoad => {
       const end = now + ms
-      for (let due; (due = Math.min(...load.waiting.map(({ at }) => at))) <= end;) {
-        now = Math.max(due, now + 1)
-        loaded(source.load(new Set(load.waiting.map(({ path }) => path)), now))
+      while (load.wakeAt !== undefined && load.wakeAt <= end) {
+        now = Math.max(load.wakeAt, now + 1)
+        loaded(source.load({ cause: 'file-event', changed: new Set(load.waiting), now }))
       }
       now = end
       return load
     },
-    reload: (): ConfigLoad => loaded(source.load(undefined, now)),
-    plan: (): ConfigLoad => source.preview(now),
-    restart: (): ConfigLoad => loaded((source = conf.restart()).load()),
+    reload: (): ConfigLoad => loaded(source.load({ cause: 'reload', now })),
+    plan: (): ConfigLoad => source.plan(now),
+    restart: (): ConfigLoad => loaded((source = conf.restart()).start()),
   }
 }

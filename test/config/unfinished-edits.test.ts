@@ -17,18 +17,18 @@ const codes = ({ diagnostics }: ConfigLoad): string =>
 
 t.test('neither a preview nor a load without paths applies an edit', async t => {
   const conf = openConf(t, { 'a.json': web, 'b.json': db })
-  conf.source.load()
+  conf.load()
   const stored = [...conf.remembered]
   conf.write('a.json', { service: { name: 'api' } })
   conf.remove('b.json')
-  t.equal(ids(conf.source.preview()), 'api')
-  const load = conf.source.load(new Set(), 0)
+  t.equal(ids(conf.source.plan(0)), 'api')
+  const load = conf.source.load({ cause: 'timer', now: 0 })
   t.strictSame([ids(load), load.waiting, load.savedFiles.size, [...conf.remembered]], ['db web', [], 0, stored])
   fs.renameSync(conf.folder, `${conf.folder}-away`)
-  conf.source.load()
+  conf.load()
   fs.renameSync(`${conf.folder}-away`, conf.folder)
-  t.equal(ids(conf.source.load(new Set(), 0)), 'db web', 'after a path error')
-  t.strictSame([...conf.source.load().savedFiles], [conf.path('a.json')])
+  t.equal(ids(conf.source.load({ cause: 'timer', now: 0 })), 'db web', 'after a path error')
+  t.strictSame([...conf.load().savedFiles], [conf.path('a.json')])
 })
 
 t.test('a file that a deployment leaves empty holds its removals', async t => {
@@ -69,9 +69,9 @@ t.test('a file whose check has lost its service loses nothing at a restart', asy
 t.test('a rejected file is loaded without a read when the API registers its service', async t => {
   const known: string[] = []
   const conf = openConf(t, { 'c.json': checkOf('web') }, [], { knownServices: () => known })
-  t.strictSame([...conf.source.load().undeclaredServices], ['web'])
+  t.strictSame([...conf.load().undeclaredServices.keys()], ['web'])
   known.push('web')
-  const load = conf.source.load(new Set(), 0)
+  const load = conf.source.load({ cause: 'timer', now: 0 })
   t.strictSame([ids(load), codes(load)], ['c', 'undeclared-service'])
 })
 

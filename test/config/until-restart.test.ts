@@ -62,7 +62,7 @@ void t.test('on an enrolled agent, no key that needs a restart changes anything 
   const untested = new Set(keys.map(([key]) => key))
   for (const server of [false, true]) {
     const conf = openConf(t, { 'a.json': common, 'b.json': server ? ofServer : {} }, [], enrolledIn('/data', server))
-    const { settings, declared, diagnostics } = conf.source.load()
+    const { settings, declared, diagnostics } = conf.load()
     if (settings?.enrollment !== 'done') throw new Error(JSON.stringify(diagnostics))
     const effects: string[] = []
     for (const [key, node] of keys)
@@ -92,7 +92,7 @@ void t.test('on an enrolled agent, no key that needs a restart changes anything 
 
 void t.test('while a restart is pending, reloadable keys apply, and scripts can be turned off', t => {
   const conf = openConf(t, { 'a.json': { data_dir: '/data', enable_script_checks: true } }, [], enrolledIn('/data'))
-  const { settings } = conf.source.load()
+  const { settings } = conf.load()
   const load = conf.change({ 'a.json': { data_dir: '/larger', log_level: 'debug' } })
   if (settings === undefined || load.settings === undefined) throw new Error('invalid settings')
   const update = applyLiveSettings(settings, load.settings, load.settingOrigin, load.liveSettings)

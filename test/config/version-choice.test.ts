@@ -35,7 +35,7 @@ t.test('a load with cached results equals one without them', t => {
     undefined,
   )
   const edit = fc.tuple(fc.constantFrom('a.json', 'b.json', 'c.json', 'd.json', 'e.json'), content)
-  conf.source.load()
+  conf.load()
   fc.assert(
     fc.property(fc.array(edit, { maxLength: 2 }), edits => {
       for (const [name, value] of edits) {
@@ -43,8 +43,8 @@ t.test('a load with cached results equals one without them', t => {
         if (value === undefined) conf.remove(name)
       }
       // A preview starts without cached results.
-      const expected = outcome(conf.source.preview())
-      assert.deepEqual(outcome(conf.source.load()), expected)
+      const expected = outcome(conf.source.plan(0))
+      assert.deepEqual(outcome(conf.load()), expected)
     }),
     { numRuns: 400, endOnFailure: true },
   )
@@ -54,7 +54,7 @@ t.test('a load with cached results equals one without them', t => {
 
 t.test('a new file reuses the results of the files around it', t => {
   const conf = openConf(t, { 'a.json': service('a'), 'c.json': service('c') })
-  const [a, c] = conf.source.load().files
+  const [a, c] = conf.load().files
   const { files } = conf.change({ 'b.json': service('b') })
   t.equal(files[0], a)
   t.equal(files[2], c)

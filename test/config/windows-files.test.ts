@@ -34,7 +34,7 @@ t.test('referenced files and secret files may be UTF-16 with CRLF', async t => {
 t.test('the files that Explorer creates are neither configuration nor keys', async t => {
   const files = { 'web.json': web, 'Thumbs.db': 'x', 'desktop.ini': '[.ShellClassInfo]' }
   const { source, folder } = openConf(t, files, ['-config-format=json'])
-  t.strictSame(states(source.load()), ['web.json applied'])
+  t.strictSame(states(source.start()), ['web.json applied'])
   t.equal(listTemplateConfig(folder, []).length, 1)
   const keys = listKeyFiles({ path: folder, isDirectory: true, prefix: '', maxValueSize: 1000 })
   t.strictSame(
@@ -45,10 +45,10 @@ t.test('the files that Explorer creates are neither configuration nor keys', asy
 
 t.test('a file whose name changes only in letter case is not read twice', async t => {
   const conf = openConf(t, { 'web.json': web })
-  conf.source.load()
+  conf.load()
   fs.renameSync(conf.path('web.json'), conf.path('moved'))
   fs.renameSync(conf.path('moved'), conf.path('Web.json'))
-  const load = conf.source.load(new Set([conf.path('Web.json')]))
+  const load = conf.onEvent(['Web.json'])
   t.strictSame([states(load), findings(load)], [['Web.json applied'], []])
 })
 

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { initializeAcls } from '../../src/acl/store/index.js'
 import { Catalog, memberAlive, memberLeft, membersFailed } from '../../src/catalog/index.js'
-import { agentFlags, ConfigSource, type Settings } from '../../src/config/index.js'
+import { agentFlags, ConfigSource, type Settings, type Trigger } from '../../src/config/index.js'
 import { Declarations } from '../../src/declared/index.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
@@ -75,6 +75,7 @@ export class TestServer {
       hostname: this.name,
       lastGood: { all: () => [...this.lastGood].map(([file, text]) => ({ path: file, text })), set: () => undefined },
     })
+    this.#source.start()
     this.#declarations = new Declarations(
       { catalog, clock, references, server: this.id, log: this.log },
       this.#load(false),
@@ -139,7 +140,8 @@ export class TestServer {
 
   #load(isExplicit: boolean, changed?: ReadonlySet<string>) {
     const now = this.datacenter.clock.monotonic()
-    const { declared, settings, files = [], diagnostics, isDelayed } = this.#source?.load(changed, now) ?? {}
+    const trigger: Trigger = changed === undefined ? { cause: 'reload', now } : { cause: 'file-event', changed, now }
+    const { declared, settings, files = [], diagnostics, isDelayed } = this.#source?.load(trigger) ?? {}
     if (declared === undefined || settings === undefined) throw new Error(JSON.stringify(diagnostics))
     return { declared, settings, files, isExplicit, isDelayed }
   }

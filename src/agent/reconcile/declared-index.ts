@@ -26,6 +26,11 @@ export class DeclaredIndex {
     this.#topLevel = grouped([...declared.checks.values()], ({ definition }) => definition.serviceId)
   }
 
+  /** What the source that this index adds has declared. */
+  get declarations(): Declarations {
+    return this.#declared
+  }
+
   /** Whether a source has a service that waits for an ID to become free. */
   get hasConflicts(): boolean {
     return (this.#declared.conflicts ?? none).length > 0 || this.#earlier?.hasConflicts === true

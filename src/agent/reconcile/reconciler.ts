@@ -16,9 +16,7 @@ export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDe
   readonly records: ApiRecords
   /** The agent restarts when it changes. */
   readonly nodeAddress: string
-  /** What the config files declare. They take precedence over the other sources. */
-  readonly files: () => Declarations
-  /** In order of precedence. */
+  /** In order of precedence. The config files take precedence over all of them. */
   readonly sources: () => readonly ServiceSource[]
   /** Called after each reconciliation, with the IDs of the affected services if only records have changed. */
   readonly onReconciled: (serviceIds: ReadonlySet<string> | undefined) => void
@@ -62,9 +60,14 @@ export class Reconciler implements NodeInputs {
     return this.#declared
   }
 
-  /** Reconciles with the current declarations: at the start, at a reload, and when a source has changed. */
-  reconcile(isRenewed: IsRenewed = () => false, scope: Scope = 'all'): Differences {
-    const differences = this.#reconcile(isRenewed, scope)
+  /** Reconciles with the current declarations, as when a source has changed. */
+  reconcile(isRenewed?: IsRenewed, scope?: Scope): Differences {
+    return this.reconcileFiles(this.#files.declarations, isRenewed, scope)
+  }
+
+  /** Reconciles with what the config files declare from now on: at the start, and at each reload. */
+  reconcileFiles(inFiles: Declarations, isRenewed: IsRenewed = () => false, scope: Scope = 'all'): Differences {
+    const differences = this.#reconcile(inFiles, isRenewed, scope)
     this.#persistInBackground()
     this.#deps.onReconciled(undefined)
     return differences
@@ -80,7 +83,7 @@ export class Reconciler implements NodeInputs {
     const affectsAll =
       this.#declared.hasConflicts
       && ([...services].some(id => !records.services.has(id)) || [...checks].some(id => !records.checks.has(id)))
-    if (affectsAll) this.#reconcile(() => false, 'all', checks)
+    if (affectsAll) this.#reconcile(this.#files.declarations, () => false, 'all', checks)
     else {
       for (const id of serviceIds) retainChecks(id, this.#context())
       apply(compare(this, this.#deps.local, serviceIds), this.#deps, checks)
@@ -141,9 +144,9 @@ export class Reconciler implements NodeInputs {
     this.#persistInBackground()
   }
 
-  #reconcile(isRenewed: IsRenewed, scope: Scope, registered?: ReadonlySet<string>): Differences {
+  #reconcile(inFiles: Declarations, isRenewed: IsRenewed, scope: Scope, registered?: ReadonlySet<string>): Differences {
     const [previous, withRecords] = [this.#declared, this.servicesWithRecords()]
-    const { files, declared, accepted } = this.#collect(this.#deps.files(), this.#context(), isRenewed)
+    const { files, declared, accepted } = this.#collect(inFiles, this.#context(), isRenewed)
     this.#files = files
     this.#declared = declared
     const serviceIds = scope === 'all' ? undefined : new Set([...declared.differingFrom(previous), ...withRecords])

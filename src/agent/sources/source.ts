@@ -83,8 +83,8 @@ export interface ServiceSource {
   declare(ownerOf: OwnerOf): Declarations
   /** Called with the result of {@link declare} that the agent has applied. */
   applied(declarations: Declarations): void
-  /** Called after each reload, whether or not the settings changed. */
-  reloaded(): void
+  /** Called after each reload, whether or not the settings changed. It calls this `reconcile` before it returns. */
+  reloaded(reconcile: (isRenewed: IsRenewed) => void): void
   /** Undefined while the source is disabled. */
   status(): SourceStatus | undefined
   close(): Promise<void>

@@ -69,7 +69,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     known = () => registered
     const bufferedLastGood = new BufferedLastGood(persistence?.lastGood.all() ?? [])
     const source = open(bufferedLastGood)
-    return { source, bufferedLastGood, load: source.load(), persistence }
+    return { source, bufferedLastGood, load: source.start(), persistence }
   }
   const first = attempt()
   const isDev = flagIsSet(flags, 'dev')
@@ -98,7 +98,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
         new BufferedLastGood(persistence.lastGood.all()),
         folder => ({ ...readHistory(folder), ...history }),
         withDefaults(flags, defaultFlags),
-      ).load(),
+      ).start(),
     persistLastGood: () => {
       bufferedLastGood.flushTo(isDev ? persistence.lastGood : withSetupCopies(persistence.lastGood, dataDir, log))
       if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)

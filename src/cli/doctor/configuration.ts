@@ -1,5 +1,5 @@
 import {
-  ConfigSource,
+  loadWithoutMemory,
   keySourcePaths,
   machineInterfaces,
   type ConfigLoad,
@@ -57,13 +57,12 @@ export async function examineConfiguration({ user, agent, ...source }: Configura
 }
 
 const load = (source: Pick<SourceInput, 'paths' | 'expandFrom'>): ConfigLoad =>
-  new ConfigSource({
+  loadWithoutMemory({
     ...source,
     flags: { values: new Map(), positional: [] },
     hostname: platform.hostName(),
     interfaces: machineInterfaces,
-    lastGood: { all: () => [], set: () => undefined },
-  }).load()
+  })
 
 const topic = 'configuration'
 

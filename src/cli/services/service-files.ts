@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
-import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../config/index.js'
+import { diagnosticLine, loadWithoutMemory, type ServiceDefinition } from '../../config/index.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { expansionOf } from '../config/expansion.js'
 import { withRootAdvice } from '../config/permission.js'
@@ -13,14 +13,12 @@ import { serviceFields } from '../../model/catalog/service-fields.js'
  */
 export function servicesInFiles(flags: ParsedFlags, io: Io): Promise<readonly ServiceDefinition[]> {
   const paths = flags.positional
-  const source = new ConfigSource({
+  const { declared, diagnostics } = loadWithoutMemory({
     paths: paths.map(file => path.resolve(io.cwd, file)),
     ...expansionOf(flags, io),
     flags: { values: new Map(), positional: [] },
     hostname: 'localhost',
-    lastGood: { all: () => [], set: () => undefined },
   })
-  const { declared, diagnostics } = source.load()
   // Allow scripts here: the agent decides whether they may run.
   const errors = diagnostics.filter(({ severity, code }) => severity === 'error' && code !== 'scripts-disabled')
   if (errors.length > 0)

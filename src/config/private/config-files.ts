@@ -1,4 +1,3 @@
-import type { VersionChoice } from '../fallback/version-choice.js'
 import type { ConfigContent } from '../read/content.js'
 import { declaringKeys } from '../read/keys.js'
 import type { ConfigFiles } from '../types.js'
@@ -6,25 +5,22 @@ import type { ConfigFiles } from '../types.js'
 const secretFileKey = /(?:^|_)(?:key|secret|token)_file$/
 
 /**
- * Finds the secret files that the newest and the running contents name, including those of `${file:PATH}`. It does not
+ * Finds the secret files that the contents name, including those of `${file:PATH}`. It does not
  * matter whether a setting is in force, overridden or invalid.
  */
 export function configFilesOf(
   { paths, format }: Omit<ConfigFiles, 'secretFiles'>,
-  choices: readonly VersionChoice[],
+  contents: readonly ConfigContent[],
 ): ConfigFiles {
   const files = new Set<string>()
   const visit = (key: string, value: unknown): void => {
     if (typeof value === 'string' && secretFileKey.test(key)) files.add(value)
     if (typeof value === 'object' && value !== null) for (const member of Object.entries(value)) visit(...member)
   }
-  const add = ({ referenced, written }: ConfigContent): void => {
+  for (const { referenced, written, settings, ok } of contents) {
     if (referenced !== undefined) for (const file of referenced.keys()) files.add(file)
+    if (ok && settings === undefined) continue
     for (const key in written) if (!declaringKeys.has(key)) visit(key, written[key as keyof typeof written])
-  }
-  for (const { file, content } of choices) {
-    add(file.newest)
-    if (content !== undefined && content !== file.newest) add(content)
   }
   return { paths, format, secretFiles: [...files] }
 }

@@ -8,7 +8,7 @@ const sliceSize = 100
 const minSliceIntervalMs = 100
 
 export interface PollTarget {
-  /** The files to poll. The map may change during iteration. */
+  /** The files to poll. The map may change or be replaced during a round. */
   readonly known: ReadonlyMap<string, unknown>
   readonly check: (path: string) => void
   /** Called after all known files have been checked, so that the owner can scan for new ones. */

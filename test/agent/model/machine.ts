@@ -68,7 +68,7 @@ export class Machine {
 
   /** What an agent with the same flags and without a history would load. */
   freshLoad(): ConfigLoad {
-    return this.#createSource({ all: () => [], set: () => undefined }, () => []).load()
+    return this.#createSource({ all: () => [], set: () => undefined }, () => []).start()
   }
 
   /**
@@ -83,7 +83,7 @@ export class Machine {
       persistence.lastGood,
       () => created.agent?.knownServices() ?? persistence.restore().services.map(({ id }) => id),
     )
-    const load = source.load()
+    const load = source.start()
     if (load.settings === undefined || !load.mayStart) throw new StartRejected(load.diagnostics)
     return (created.agent = new Agent({
       settings: load.settings,

@@ -38,26 +38,23 @@ export function startReconciler(definitions: Definitions, options: Options = {})
   const started = new Map<string, ResumedState | undefined>()
   const start: CheckRunner['start'] = ({ id }, resume) => started.set(id, resume)
   const runner = { start, stop: nothing } as unknown as CheckRunner
-  let files = declarationsOf(definitions)
   const inputs = {
     records: restoreRecords(restored, clock),
     nodeAddress: '192.0.2.1',
-    files: () => files,
     sources: () => [],
   }
   const health = new HealthState(local, () => 'critical')
   const deps = { local, health, runner, states, persistence, clock, secrets, log }
   const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing })
-  reconciler.reconcile()
+  reconciler.reconcileFiles(declarationsOf(definitions))
   states.discardPersisted()
   return {
     ...deps,
     reconciler,
     started,
-    registrations: new Registrations({ ...deps, reconciler }),
+    registrations: new Registrations({ ...deps, reconciler, onReconciled: nothing }),
     declare: (...next: Definitions): void => {
-      files = declarationsOf(next)
-      reconciler.reconcile()
+      reconciler.reconcileFiles(declarationsOf(next))
     },
     /** The checks of a service, as `ID STATUS`. */
     checksOf: (serviceId: string) =>

@@ -57,8 +57,12 @@ for (const names of [[version], [agent], [init], [version, agent, init]])
         if (state === 'running')
           for (const [i, name] of names.entries()) {
             remove(name)
-            for (const now of [0, 5000]) t.equal(source.load(new Set([conf]), i * 10_000 + now).settings, settings)
-            t.strictSame(retainedIn(source.preview()), names.slice(0, i + 1))
+            for (const now of [0, 5000])
+              t.equal(
+                source.load({ cause: 'file-event', changed: new Set([conf]), now: i * 10_000 + now }).settings,
+                settings,
+              )
+            t.strictSame(retainedIn(source.plan(0)), names.slice(0, i + 1))
           }
         const record = fieldsOf(JSON.parse(lastGood.all().find(one => one.path === previousSettingsKey)?.text ?? ''))
         if (state === 'of an earlier release')
@@ -103,7 +107,7 @@ void t.test('a file that returns blank or invalid drops no setting, and {} drops
     await run(({ source, settings }) => {
       t.ok(settings.acl.enabled)
       write(init, text)
-      t.equal(source.load().settings?.acl.enabled, text !== '{}')
+      t.equal(source.load({ cause: 'reload', now: 0 }).settings?.acl.enabled, text !== '{}')
     })
   remove(init)
   t.notOk((await run()).settings.acl.enabled)
@@ -114,9 +118,9 @@ void t.test('a file of init that the agent never started with is not retained', 
   const { run, write, remove } = openMachine(t, {})
   await run(({ source }) => {
     write(init, initSettings)
-    source.load()
+    source.load({ cause: 'reload', now: 0 })
     remove(init)
-    t.notOk(source.preview().settings?.acl.enabled)
+    t.notOk(source.plan(0).settings?.acl.enabled)
   })
   t.notOk((await run()).settings.acl.enabled)
 })

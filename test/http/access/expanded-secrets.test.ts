@@ -48,7 +48,7 @@ void t.test(
     } as unknown as HttpServerOptions['declarations']
     const { agent, get, put } = await serve(t, {}, { declarations })
     agent.expansion.secrets.add(secret)
-    const { declared } = openConf(t, { 'a.json': { service: { id: secret, name: 'web' } } }).source.load()
+    const { declared } = openConf(t, { 'a.json': { service: { id: secret, name: 'web' } } }).load()
     agent.next = report('applied', { changes: difference(agent.declared, declared) })
     const replies = {
       plan: await get('/v1/agent/plan'),

@@ -54,7 +54,7 @@ void t.test("a report for an external node's check requires write permission on 
 void t.test('a config file is shown by what it has now, and its comments only with read on all keys', async t => {
   const world = await startWorld(t)
   const conf = openConf(t, { 'a.json': '{service: {name: "web"}} // a note' })
-  world.agent.files = conf.source.load().files
+  world.agent.files = conf.load().files
   const web = may('agent', 'n1') + may('service', 'web')
   const everything = may('agent', 'n1') + ['service', 'node', 'key'].map(one => may(`${one}_prefix`, '')).join('')
   const show = async (rules: string) =>
@@ -72,7 +72,7 @@ void t.test('a config file that declares a key or a query is listed only with re
     'key.json': { kv: [{ key: 'a', value: '1' }] },
     'query.json': { prepared_queries: [{ name: 'q', service: { service: 'web' } }] },
   }
-  world.agent.files = openConf(t, files).source.load().files
+  world.agent.files = openConf(t, files).load().files
   const listed = async (rules: string) => {
     const { body } = await world.get('/v1/agent/config', await as(world, may('agent', 'n1') + rules))
     return Object.keys(files).filter(name => body.includes(name))

@@ -32,7 +32,7 @@ t.test('no typo in a file shows a key to a token that can read everything else',
 })
 
 t.test('the diagnostics of an invalid service file retain their position for a token without key:read', async t => {
-  const load = openConf(t, { 'web.json': '{service: {name: "web", prot: 80}}' }).source.load()
+  const load = openConf(t, { 'web.json': '{service: {name: "web", prot: 80}}' }).load()
   const shown = (...keys: string[]) =>
     filterFor(...keys).plan({ ...load, changes: [], settings: [], needsRestart: [] }).diagnostics
   t.match(shown('key:read:app/*'), [{ severity: 'error', code: 'unknown-key', at: { line: 1, column: 25 } }])

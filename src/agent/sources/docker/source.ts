@@ -93,11 +93,11 @@ export class DockerSource implements ServiceSource {
     this.#report([...this.#containerDiagnostics, ...(declarations.conflicts ?? []), ...failed])
   }
 
-  reloaded(): void {
+  reloaded(reconcile: (isRenewed: IsRenewed) => void): void {
     if (this.#reconcile === undefined) return
     this.#configure()
     for (const id of this.#containers.keys()) this.#inspected.add(id)
-    this.#publish()
+    this.#publish(reconcile)
     this.#watcher?.refresh()
   }
 
@@ -147,18 +147,18 @@ export class DockerSource implements ServiceSource {
   #schedule(): void {
     this.#scheduled ??= setImmediate(() => {
       this.#scheduled = undefined
-      this.#publish()
+      if (this.#reconcile !== undefined) this.#publish(this.#reconcile)
     })
   }
 
-  #publish(): void {
+  #publish(reconcile: (isRenewed: IsRenewed) => void): void {
     // A disabled source must not add to the cost of a reload.
     const isIdle = this.#watcher === undefined && this.#candidates.length + this.#diagnostics.length === 0
-    if (this.#reconcile === undefined || isIdle) return
+    if (isIdle) return
     this.#translateAll()
     const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
     this.#inspected.clear()
-    this.#reconcile(({ source, at }) => source === containerKind && inspected.has(at?.file ?? ''))
+    reconcile(({ source, at }) => source === containerKind && inspected.has(at?.file ?? ''))
   }
 
   #translateAll(): void {

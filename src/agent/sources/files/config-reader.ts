@@ -1,19 +1,15 @@
 import type { ConfigLoad, ConfigSource, LoadedFile } from '../../../config/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
-import { readSignature } from '../../../lib/fs/file-signature.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
 
-/** The part of `ConfigSource` that an agent uses. */
-export type ReloadSource = Pick<ConfigSource, 'load' | 'preview' | 'watchTargets' | 'readFiles'>
-
 interface ConfigReaderDependencies {
-  readonly source: ReloadSource
+  readonly source: ConfigSource
   readonly clock: Clock
   /** Whether `auto_reload_config` is on. */
   readonly autoReloads: () => boolean
-  /** Requests a reload of these files. */
+  /** Requests a reload of these paths. There are none if only a delay has ended. */
   readonly onDue: (changed: ReadonlySet<string>) => void
 }
 
@@ -36,35 +32,33 @@ export class ConfigReader {
   }
 
   /**
-   * Loads the `changed` files, or all files for a requested reload. A changed file that is invalid is read again until
-   * it stays the same, so that a write in progress is not reported as an error.
+   * Loads the `changed` files, and calls `apply` at once. A changed file that is invalid is read again until it stays
+   * the same, so that a write in progress is not reported as an error.
    */
-  async read(changed?: ReadonlySet<string>): Promise<ConfigLoad> {
+  async loadChanges<Result>(changed: ReadonlySet<string>, apply: (load: ConfigLoad) => Result): Promise<Result> {
     const { source, clock } = this.#deps
-    let load = source.load(changed, clock.monotonic())
-    let saved = load.savedFiles
-    for (let attempt = 1; changed !== undefined && attempt < maxReadAttempts && !this.#isClosed; attempt++) {
-      if (!mayBeUnfinished(load, changed, saved)) break
+    const prepare = () => source.prepare({ cause: 'file-event', changed, now: clock.monotonic() })
+    let decision = prepare()
+    let previous: ConfigLoad | undefined
+    for (let attempt = 1; attempt < maxReadAttempts && !this.#isClosed; attempt++) {
+      if (!mayBeUnfinished(decision.load, previous, changed)) break
       await pause(clock, partialWriteMs)
-      const next = source.load(changed, clock.monotonic())
-      const savedBefore = [...load.savedFiles].filter(path => readSignature(path) !== undefined)
-      saved = next.savedFiles
-      load = { ...next, isDelayed: false, savedFiles: new Set([...savedBefore, ...saved]) }
+      previous = decision.load
+      decision = prepare()
     }
-    return load
+    return apply(source.commit(decision))
   }
 
-  /** Call it with every load that is applied, including the first one and those that {@link read} did not return. */
-  schedule({ waiting, files }: ConfigLoad): void {
+  /** Call it with every load that is applied, including the first one. */
+  schedule({ waiting, wakeAt, files }: ConfigLoad): void {
     const { source, clock, autoReloads, onDue } = this.#deps
     this.#cancelTimers()
     if (this.#isClosed) return
     if (autoReloads()) this.#retry(files.filter(isUnreadable).map(({ path }) => path))
-    if (waiting.length === 0) return
-    const due = Math.min(...waiting.map(({ at }) => at))
-    this.#removalTimer = clock.after(Math.max(due - clock.monotonic(), 1), () => {
+    if (wakeAt === undefined) return
+    this.#removalTimer = clock.after(Math.max(wakeAt - clock.monotonic(), 1), () => {
       // An entry may have moved to a file whose event was lost, so all directories are compared before it is removed.
-      onDue(new Set(autoReloads() ? [...waiting.map(({ path }) => path), ...source.watchTargets.folders] : []))
+      onDue(new Set(autoReloads() ? [...waiting, ...source.directories] : []))
     })
   }
 
@@ -88,14 +82,19 @@ export class ConfigReader {
   }
 }
 
-const mayBeUnfinished = (load: ConfigLoad, changed: ReadonlySet<string>, saved: ReadonlySet<string>): boolean =>
-  load.diagnostics.some(
-    ({ severity, code, at }) =>
-      severity === 'error'
-      && at !== undefined
-      && (saved.has(at.file)
-        || (code === 'unreadable' && changed.has(at.file) && platform.files.inUseCodes.length > 0)),
+/** Whether a saved file has an error and differs from the `previous` attempt, or another program has it open. */
+function mayBeUnfinished(load: ConfigLoad, previous: ConfigLoad | undefined, changed: ReadonlySet<string>): boolean {
+  const hashes = (one: ConfigLoad | undefined) => new Map(one?.files.map(({ path, hash }) => [path, hash]))
+  const errors = load.diagnostics.filter(({ severity }) => severity === 'error')
+  if (errors.length === 0) return false
+  const now = hashes(load)
+  const before = hashes(previous)
+  const isBeingWritten = (file: string): boolean => load.savedFiles.has(file) && now.get(file) !== before.get(file)
+  const mayBeInUse = (file: string): boolean => changed.has(file) && platform.files.inUseCodes.length > 0
+  return errors.some(
+    ({ code, at }) => at !== undefined && (isBeingWritten(at.file) || (code === 'unreadable' && mayBeInUse(at.file))),
   )
+}
 
 const isUnreadable = ({ hash, diagnostics }: LoadedFile): boolean =>
   hash === '' && diagnostics.some(({ code }) => code === 'unreadable')

@@ -5,8 +5,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import { isConfigFile, isNotTemporaryFile, revisionFileName } from '../../../config/index.js'
-import type { ReloadSource } from './config-reader.js'
+import { isConfigFile, isNotTemporaryFile, revisionFileName, type ConfigSource } from '../../../config/index.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { tryStat } from '../../../lib/fs/file-signature.js'
@@ -20,7 +19,7 @@ export interface WatchTarget {
 }
 
 export interface WatcherDependencies {
-  readonly source: ReloadSource
+  readonly source: ConfigSource
   readonly configPaths: readonly string[]
   /** Whether `-config-format` makes every name a config file. */
   readonly readsAnyName: boolean
@@ -44,7 +43,7 @@ export class ConfigWatcher {
   readonly #deps: WatcherDependencies
   readonly #targets: readonly WatchTarget[]
   readonly #isConfigFile: (name: string) => boolean
-  readonly #read: ReloadSource['readFiles']
+  readonly #source: ConfigSource
   /** The config files that are symlinks, dangling or not. */
   readonly #links = new Set<string>()
   readonly #debouncer: ChangeDebouncer
@@ -63,22 +62,22 @@ export class ConfigWatcher {
   /** `onChange` receives the paths (directory as given, joined with the name) that were added, changed or removed. */
   constructor(deps: WatcherDependencies, onChange: (changed: ReadonlySet<string>) => void) {
     this.#deps = deps
-    const folders = new Set(deps.source.watchTargets.folders)
+    const folders = new Set(deps.source.directories)
     this.#targets = deps.configPaths.map(path => ({ path, kind: folders.has(path) ? 'directory' : 'file' }))
     this.#isConfigFile = deps.readsAnyName ? isNotTemporaryFile : isConfigFile
-    this.#read = deps.source.readFiles
+    this.#source = deps.source
     this.#debouncer = new ChangeDebouncer(deps.clock, onChange)
   }
 
   /** Resolves when the watches are established. Changes made since the files were loaded are reported. */
   async start(): Promise<void> {
-    const read = this.#read
-    for (const [path, { isLink }] of read.tracked) if (isLink) this.#links.add(path)
+    const source = this.#source
+    for (const [path, { isLink }] of source.files) if (isLink) this.#links.add(path)
     this.#updateWatches()
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
     this.#started = true
     let checked = 0
-    for (const path of read.tracked.keys()) {
+    for (const path of source.files.keys()) {
       if (++checked % sliceSize === 0) await nextTurn()
       this.#checkFile(path)
     }
@@ -86,7 +85,7 @@ export class ConfigWatcher {
     this.#checkListings()
     this.#poller = new FilePoller(this.#deps.clock, {
       get known() {
-        return read.tracked
+        return source.files
       },
       check: path => {
         this.#checkFile(path)
@@ -120,9 +119,9 @@ export class ConfigWatcher {
 
   #checkFile(path: string): void {
     if (this.#closed) return
-    if (this.#read.differs(path)) this.#report(path)
+    if (this.#source.differs(path)) this.#report(path)
     // A requested reload may have read a new link before the watcher saw it.
-    else if (this.#read.tracked.get(path)?.isLink === true && !this.#links.has(path)) this.#updateLink(path)
+    else if (this.#source.files.get(path)?.isLink === true && !this.#links.has(path)) this.#updateLink(path)
   }
 
   #report(path: string): void {
@@ -221,7 +220,7 @@ export class ConfigWatcher {
   }
 
   #checkAllFiles(): void {
-    for (const path of this.#read.tracked.keys()) this.#checkFile(path)
+    for (const path of this.#source.files.keys()) this.#checkFile(path)
     this.#checkListings()
   }
 
@@ -236,7 +235,7 @@ export class ConfigWatcher {
   }
 
   #checkListings(): void {
-    for (const path of this.#read.listDifferences()) this.#report(path)
+    for (const path of this.#source.listDifferences()) this.#report(path)
   }
 
   #targetFiles(): readonly string[] {

@@ -42,9 +42,12 @@ async function run(directory: string, rounds: readonly (readonly (readonly [stri
   const source = new ConfigSource({ paths, flags, hostname: 'h', lastGood: { all: () => [], set: () => undefined } })
   const clock = new FakeClock()
   const watchDirectory = () => ({ ready: Promise.resolve(), close: () => Promise.resolve() })
-  let load = source.load()
+  let load = source.start()
   const deps = { source, configPaths: paths, readsAnyName: false, clock, log: new RecordingLog(), watchDirectory }
-  const watcher = new ConfigWatcher(deps, changed => (load = source.load(changed, clock.monotonic())))
+  const watcher = new ConfigWatcher(
+    deps,
+    changed => (load = source.load({ cause: 'file-event', changed, now: clock.monotonic() })),
+  )
   await watcher.start()
   for (const edits of rounds) {
     for (const [name, kind] of edits) replace(name, kind)
@@ -54,7 +57,10 @@ async function run(directory: string, rounds: readonly (readonly (readonly [stri
     assert.ok(load === settled, 'the watcher reports a difference that was loaded')
   }
   await watcher.close()
-  assert.deepEqual(summary(load), summary(source.load(new Set([directory]), clock.monotonic())))
+  assert.deepEqual(
+    summary(load),
+    summary(source.load({ cause: 'file-event', changed: new Set([directory]), now: clock.monotonic() })),
+  )
 }
 
 t.test('without file events, polling finds every change and then stays quiet', needsSymlinks, async t => {

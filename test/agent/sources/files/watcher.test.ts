@@ -36,7 +36,7 @@ async function watching(
   const log = new RecordingLog()
   const deps = loaded(targets.map(({ name }) => path.join(directory, name)))
   const watcher = new ConfigWatcher({ ...deps, log }, changed => {
-    deps.source.load(changed, 0)
+    deps.source.load({ cause: 'file-event', changed, now: 0 })
     batches.push([...changed].map(file => path.relative(directory, file)).sort())
     for (const file of changed) reported.add(path.relative(directory, file))
     wake()
@@ -65,7 +65,7 @@ async function watching(
 function loaded(paths: readonly string[]) {
   const flags = { values: new Map(), positional: [] }
   const source = new ConfigSource({ paths, flags, hostname: 'h', lastGood: { all: () => [], set: () => undefined } })
-  source.load()
+  source.start()
   return { source, configPaths: paths, readsAnyName: false, clock: systemClock, log: new RecordingLog() }
 }
 

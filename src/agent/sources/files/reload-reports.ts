@@ -1,0 +1,112 @@
+import { maskExpanded, type ConfigLoad, type DeclaredChange, type Diagnostic } from '../../../config/index.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
+import type { AutomaticReload, ReloadReport, ReloadSummary } from '../../api.js'
+import { FileLog } from './file-log.js'
+import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
+import type { SettingsUpdate } from './live-settings.js'
+import { RecentReloads } from './recent-reloads.js'
+import { ReloadLog, type LoadTotals } from './reload-log.js'
+
+/** What applying a load has done. */
+export interface AppliedLoad extends Pick<ReloadReport, 'cause' | 'at' | 'took'> {
+  readonly load: ConfigLoad
+  readonly changes: readonly DeclaredChange[]
+  readonly update: SettingsUpdate
+  /** Those of the files that the settings refer to. */
+  readonly otherDiagnostics: readonly Diagnostic[]
+}
+
+interface ReloadReportsDependencies {
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
+}
+
+/** Numbers the reloads, retains their reports, and writes their logs and metrics. */
+export class ReloadReports {
+  readonly #log: ReloadLog
+  readonly #fileLog: FileLog
+  readonly #recent: RecentReloads
+  readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
+  readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
+  #last: ReloadReport
+
+  constructor(initial: AppliedLoad, { clock, log, metrics }: ReloadReportsDependencies) {
+    this.#log = new ReloadLog(log, metrics, clock)
+    this.#fileLog = new FileLog(log, clock)
+    this.#recent = new RecentReloads(clock)
+    this.#last = this.#reportOf(1, initial)
+    this.#recent.add(this.#last)
+    measureBrokenFiles(metrics, clock, () => this.#last)
+  }
+
+  get last(): ReloadReport {
+    return this.#last
+  }
+  /** Recent reloads, newest first. */
+  get recent(): readonly ReloadSummary[] {
+    return this.#recent.summaries
+  }
+  get automatic(): readonly AutomaticReload[] {
+    return this.#recent.automatic
+  }
+
+  /** Logs the initial load, once it is applied. */
+  logStart(changes: readonly DeclaredChange[]): void {
+    this.#fileLog.record({ ...this.#last, changes })
+    this.#log.record(this.#last, totalsOf(this.#last))
+  }
+
+  add(applied: AppliedLoad): ReloadReport {
+    const report = this.#reportOf(this.#last.number + 1, applied)
+    this.#last = report
+    this.#recent.add(report)
+    this.#fileLog.record(report)
+    this.#log.record(report, totalsOf(report))
+    return report
+  }
+
+  close(): void {
+    this.#fileLog.close()
+    this.#log.close()
+  }
+
+  #reportOf(number: number, { cause, at, took, load, changes, update, otherDiagnostics }: AppliedLoad): ReloadReport {
+    const diagnostics = [...load.diagnostics, ...maskExpanded(otherDiagnostics, load.secrets)]
+    const failed = diagnostics.some(({ severity }) => severity === 'error')
+    return {
+      number,
+      cause,
+      at,
+      took,
+      outcome: load.settingsRejected ? 'refused' : failed ? 'partly' : 'applied',
+      changes,
+      settings: update.live,
+      needsRestart: this.#restarts.track(update.needsRestart, at),
+      diagnostics: this.#diagnostics.track(diagnostics, at),
+      files: load.files,
+      removalsWait: load.waiting,
+      isDelayed: load.isDelayed,
+    }
+  }
+}
+
+const totalsOf = ({ files }: ReloadReport): LoadTotals => ({
+  files,
+  services: files.reduce((sum, { services }) => sum + services, 0),
+  checks: files.reduce((sum, { checks }) => sum + checks, 0),
+})
+
+const invalidPaths = ({ diagnostics }: ReloadReport): ReadonlySet<string> =>
+  new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
+
+/** Registers gauges for the number of config files with errors and the age of the oldest error. */
+function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {
+  const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
+  metrics.gauge('reload.broken_files', 'Configuration files that contain an error', () => invalidPaths(last()).size)
+  metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () => {
+    const now = clock.now()
+    return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
+  })
+}

@@ -1,0 +1,78 @@
+import type { ConfigLoad } from '../config-load.js'
+import type { Disk } from '../disk/disk.js'
+import type { ConfigContent } from '../read/content.js'
+import { findChanges } from './changes.js'
+import { uncached, type Computations } from './computations.js'
+import { combineRules } from './conflicts/conflict-rules.js'
+import { resolveConflicts } from './conflicts/resolve-conflicts.js'
+import { momentAt } from './deployment.js'
+import type { Memory } from './memory.js'
+import { remember, writesBetween, type Write } from './remember.js'
+import { decideRemovals, wasJustDeclared } from './removals/decide-removals.js'
+import { inheritEntries } from './removals/inherit-entries.js'
+import { blankFileIn, unfinishedFiles } from './removals/unfinished-files.js'
+import { waitingFiles } from './removals/waiting-files.js'
+import { reportLoad } from './report.js'
+import { decideSettings } from './settings/decide-settings.js'
+import { chooseVersions, entryLimits } from './versions.js'
+
+/**
+ * Why a load happens. At a `start` and a requested `reload` the files count as complete, so nothing is delayed.
+ * `known-services` means that a service without a file has appeared or disappeared.
+ */
+export type Cause = 'start' | 'reload' | 'file-event' | 'timer' | 'known-services'
+
+export interface Occasion {
+  readonly cause: Cause
+  /** In monotonic ms. */
+  readonly now: number
+  /** The IDs of the services that exist without a file. Most loads do not need them. */
+  readonly knownServices: () => ReadonlySet<string>
+}
+
+export interface Decision {
+  readonly memory: Memory
+  readonly load: ConfigLoad
+  /** They store `memory` in the data directory. */
+  readonly writes: readonly Write[]
+}
+
+/** Decides which version of each file runs, with which settings, and what is wrong. Changes none of its inputs. */
+export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: Computations = uncached): Decision {
+  const { cause, now, knownServices } = occasion
+  const moment = momentAt(now, cause !== 'start' && cause !== 'reload', memory.deployment)
+
+  // 1. Changes: what was saved or deleted, and which of that may be incomplete.
+  const changes = findChanges(memory, disk, moment)
+
+  // 2. Versions: a file that is invalid or blank runs its last good content.
+  const limits = entryLimits(changes, disk.process.flagSettings)
+  const contributionOf = (content: ConfigContent) => compute.contribution(content, limits)
+  const versions = chooseVersions(changes, contributionOf)
+
+  // 3. Settings: all of them apply, or the previous ones stay.
+  const unfinished = unfinishedFiles(memory.entries.unfinished, versions, moment)
+  const { settings, choices } = decideSettings(memory.settings, versions, {
+    disk,
+    isRestart: memory.isRestart,
+    deleted: [...changes.deletions.keys()].flatMap(path => memory.files.get(path)?.running ?? []),
+    blankFile: blankFileIn(unfinished, memory.settings.heldBy, moment),
+  })
+
+  // 4. Conflicts: a version that clashes with another file, or with the settings, falls back too.
+  const rules = combineRules(settings, memory.combined, choices, disk.process.environment.partial)
+  const previous = cause === 'start' ? inheritEntries(memory, disk, rules, contributionOf) : memory.entries
+  const mayReferTo = (id: string, file: string): boolean =>
+    knownServices().has(id) || wasJustDeclared(previous, id, file, moment)
+  const conflicts = resolveConflicts(choices, { ...rules, mayReferTo }, compute.combine)
+
+  // 5. Removals: what no version declares any more runs for as long as it may have moved.
+  const removals = decideRemovals(previous, { memory, changes, conflicts, moment })
+  const waiting = waitingFiles(removals, changes, conflicts.choices, moment)
+
+  // 6. Results: the report for the agent, and the memory for the next load.
+  const outcome = { changes, settings, conflicts, removals, waiting }
+  const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf, compute })
+  const next = remember(memory, disk, outcome)
+  return { memory: next, load, writes: writesBetween(memory, next) }
+}

@@ -1,0 +1,44 @@
+import type { ConfigContent } from '../../read/content.js'
+import { eventAt, isRecent, pastEvent, type DeploymentEvent, type Moment } from '../deployment.js'
+import { isRejected, type Choice } from '../versions.js'
+
+/** A file that is invalid or blank. Whatever the same deployment removes may have been meant to move into it. */
+export interface UnfinishedFile {
+  /** When it became invalid or blank. */
+  readonly event: DeploymentEvent
+  /** It is blank, and has not been invalid since it was last applied. */
+  readonly isBlank: boolean
+  readonly content?: ConfigContent
+}
+
+/** By path. */
+export type UnfinishedFiles = ReadonlyMap<string, UnfinishedFile>
+
+export function unfinishedFiles(before: UnfinishedFiles, choices: readonly Choice[], moment: Moment): UnfinishedFiles {
+  const files = new Map<string, UnfinishedFile>()
+  for (const choice of choices) {
+    const { path, content } = choice.file
+    if (choice.chosen?.content === content && !content.blank) continue
+    const known = before.get(path)
+    if (isRejected(choice)) {
+      files.set(path, { event: known?.isBlank === false ? known.event : eventAt(moment), isBlank: false, content })
+    } else if (known !== undefined) {
+      // An invalid file is blank or incomplete for a moment when it is overwritten, which does not fix it.
+      files.set(path, known)
+    } else if (content.blank) {
+      const wasBlank = choice.before?.stored?.text === content.text
+      files.set(path, { event: wasBlank ? pastEvent : eventAt(moment), isBlank: true })
+    }
+  }
+  return files
+}
+
+/**
+ * Returns a blank file into which agent settings may have moved, if this load finds that any are gone.
+ * @param heldBy the file that held the settings after the last load
+ */
+export function blankFileIn(files: UnfinishedFiles, heldBy: string | undefined, moment: Moment): string | undefined {
+  for (const [path, { isBlank, event }] of files)
+    if (path === heldBy || (isBlank && isRecent(event, moment))) return path
+  return undefined
+}

@@ -1,0 +1,127 @@
+import { aliasCycleWarnings } from '../combine/alias-cycles.js'
+import type { CombineRules } from '../combine/combine.js'
+import type { Merged } from '../combine/merge.js'
+import { referenceDiagnostics, serviceOf } from '../combine/service-references.js'
+import type { ConfigLoad } from '../config-load.js'
+import { pathErrors, pathWarnings, type Disk } from '../disk/disk.js'
+import { withoutNamedFiles, type NamingContent } from '../named-files.js'
+import { configFilesOf } from '../private/config-files.js'
+import type { ConfigContent } from '../read/content.js'
+import type { Diagnostic } from '../types.js'
+import type { Computations } from './computations.js'
+import { conflictDiagnostics, unresolvedChecks } from './conflicts/conflict-diagnostics.js'
+import type { Occasion } from './decide.js'
+import type { Moment } from './deployment.js'
+import { reportFiles } from './file-reports.js'
+import type { Memory } from './memory.js'
+import type { Outcome } from './remember.js'
+import { heldRemovalWarnings } from './removals/held-warnings.js'
+import type { Choice, ContributionOf } from './versions.js'
+
+interface ReportContext {
+  /** From before this load. */
+  readonly memory: Memory
+  readonly disk: Disk
+  readonly occasion: Occasion
+  readonly moment: Moment
+  readonly rules: CombineRules
+  readonly contributionOf: ContributionOf
+  readonly compute: Computations
+}
+
+/** Describes what should run, and what is wrong. */
+export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad {
+  const { changes, settings, conflicts, removals, waiting } = outcome
+  const { memory, disk, moment, contributionOf, compute } = context
+  const { process } = disk
+  const { running } = settings
+  const contents = newestAndChosen(conflicts.choices)
+
+  const errorsOfPaths = pathErrors(disk)
+  const { undeclaredServices, diagnostics: ofEntries } = reportEntries(outcome, context)
+  const others = [
+    ...process.flagSettings.diagnostics,
+    ...errorsOfPaths,
+    ...pathWarnings(disk),
+    ...skippedFileWarnings(disk, contents),
+    ...settings.diagnostics,
+    ...ofEntries,
+  ]
+  const { unsettled } = waiting
+  const { files, diagnostics } = reportFiles(conflicts.choices, others, { disk, unsettled, contributionOf, compute })
+
+  const hasChanges = changes.saved.length > 0 || changes.gone.some(path => !memory.deletions.has(path))
+  return {
+    settings: running?.settings,
+    liveSettings: running?.liveSettings,
+    declared: {
+      ...removals.entries.declared,
+      access: running?.access ?? new Map(),
+      configFiles: configFilesOf(process, contents),
+    },
+    files,
+    revisionFiles: disk.revisionFiles,
+    diagnostics,
+    expandsEnv: process.expansion !== undefined,
+    secrets: process.secrets,
+    settingsRejected: settings.isRejected,
+    mayStart:
+      running !== undefined
+      && errorsOfPaths.length === 0
+      && !ofEntries.some(({ code }) => code === 'scripts-disabled')
+      && (memory.isRestart || files.every(({ state }) => state !== 'refused')),
+    isDelayed: moment.mayDelay && !hasChanges,
+    savedFiles: new Set(changes.saved.filter(({ hash }) => hash !== '').map(({ path }) => path)),
+    removedOrigins: new Set(removals.entries.removals.map(({ declared }) => declared.origin)),
+    undeclaredServices,
+    waiting: waiting.paths,
+    wakeAt: waiting.wakeAt,
+    settingOrigin: originsOf(running?.merged),
+  }
+}
+
+/** Reports what is wrong between the entries of different files. */
+function reportEntries({ conflicts, removals }: Outcome, { memory, occasion, rules }: ReportContext) {
+  const { cause, knownServices } = occasion
+  const { services } = removals.entries.declared
+  const { combined } = conflicts
+  const { unresolved, reported } = unresolvedChecks(conflicts, services, cause === 'start' && !memory.isRestart)
+  const diagnostics = [
+    ...conflictDiagnostics(conflicts, rules),
+    ...(reported.length === 0 ? [] : referenceDiagnostics(reported, services, knownServices(), rules.partial === true)),
+    ...heldRemovalWarnings(removals.entries),
+    ...(combined.mayHaveAliases ? aliasCycleWarnings(combined.declared) : []),
+  ]
+  const undeclaredServices = new Map(unresolved.map(serviceOf).map(id => [id, knownServices().has(id)]))
+  return { diagnostics, undeclaredServices }
+}
+
+function newestAndChosen(choices: readonly Choice[]): readonly ConfigContent[] {
+  const contents: ConfigContent[] = []
+  for (const { file, chosen } of choices) {
+    contents.push(file.content)
+    if (chosen !== undefined && chosen.content !== file.content) contents.push(chosen.content)
+  }
+  return contents
+}
+
+/** A skipped file gets no warning if a flag or a config file names it. */
+function skippedFileWarnings(
+  { skipped, process, lookup }: Disk,
+  contents: readonly ConfigContent[],
+): readonly Diagnostic[] {
+  const { first, last } = process.flagSettings
+  const warnings = [...skipped.values()].filter(warning => warning !== undefined)
+  const naming = (): readonly NamingContent[] => [
+    { file: '', written: first },
+    { file: '', written: last },
+    ...contents,
+  ]
+  return withoutNamedFiles(warnings, naming, lookup)
+}
+
+/** A separate function, so that the closure retains nothing else from the load. */
+const originsOf =
+  (merged: Merged | undefined): ConfigLoad['settingOrigin'] =>
+  key =>
+    merged?.origin(key)

@@ -1,0 +1,59 @@
+import path from 'node:path'
+import { fieldsOf, tryParseJson } from '../../../lib/data/plain-data.js'
+import { formatOf } from '../../read/listing.js'
+import type { ConfigFormat } from '../../read/syntax/index.js'
+import { removalRecordKey } from '../removals/removal-record.js'
+
+/** The record's key among the last good contents. Earlier releases treat it as a deleted file and remove it. */
+export const previousSettingsKey = '-settings'
+
+const setups = ['none', 'join', 'init'] as const
+
+/** The command that set up a machine. */
+export type Setup = (typeof setups)[number]
+
+/** The files with agent settings, in merge order, from the last load in which all settings were valid. */
+export interface PreviousSettings {
+  readonly files: readonly { readonly path: string; readonly format: ConfigFormat; readonly text: string }[]
+  /** The settings that decided who could reach the agent, flags included. Earlier releases did not record them. */
+  readonly exposure?: unknown
+  /** Earlier releases did not record it. */
+  readonly setup?: Setup | undefined
+  /** The setup files that were missing. */
+  readonly missing?: PreviousSettings['files']
+}
+
+/**
+ * Returns the record in `stored`, or undefined at a first start. Earlier releases persisted only each file's last good
+ * content, which is used if the record is missing.
+ * @param roots the paths on the command line
+ */
+export function readPreviousSettings(
+  stored: ReadonlyMap<string, string>,
+  roots: readonly string[],
+  forced: ConfigFormat | undefined,
+): PreviousSettings | undefined {
+  if (stored.size === 0) return undefined
+  const record = stored.get(previousSettingsKey)
+  if (record !== undefined) {
+    const { files, exposure, setup, missing } = fieldsOf(tryParseJson(record))
+    if (!Array.isArray(files) || !files.every(isFile)) return undefined
+    return {
+      files,
+      exposure,
+      setup: setups.find(one => one === setup),
+      missing: Array.isArray(missing) ? missing.filter(isFile) : [],
+    }
+  }
+  const rank = (file: string): number =>
+    roots.findIndex(root => [path.resolve(file), path.resolve(file, '..')].includes(path.resolve(root)))
+  const files = [...stored]
+    .filter(([file]) => file !== removalRecordKey)
+    .map(([file, text]) => ({ path: file, format: formatOf(file, forced) ?? 'json', text }))
+  return { files: files.sort((a, b) => rank(a.path) - rank(b.path) || (a.path < b.path ? -1 : 1)) }
+}
+
+function isFile(value: unknown): value is PreviousSettings['files'][number] {
+  const { path: file, format, text } = fieldsOf(value)
+  return typeof file === 'string' && typeof text === 'string' && (format === 'json' || format === 'hcl')
+}

@@ -1,0 +1,73 @@
+import type { Contribution } from '../combine/contribution.js'
+import type { EntryLimits } from '../complete/entries.js'
+import type { ConfigContent } from '../read/content.js'
+import type { FlagSettings } from '../read/flag-settings.js'
+import type { Changes, CurrentFile } from './changes.js'
+import { lastGoodOf } from './memory.js'
+import { lacksKeys } from './settings/guards.js'
+
+const defaultOutputSize = 4096
+
+/** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last good version. */
+export interface Choice extends CurrentFile {
+  /** The version that runs if it is valid; see {@link candidateOf}. */
+  readonly candidate: Contribution
+  /** The same object as the candidate if both have the same content. */
+  readonly lastGood: Contribution | undefined
+  /** Undefined if no version can run. */
+  readonly chosen: Contribution | undefined
+}
+
+/** Returns the declarations in one version of a file. */
+export type ContributionOf = (content: ConfigContent) => Contribution
+
+/** Chooses each file's candidate if it is valid on its own, and otherwise its last good version. */
+export const chooseVersions = ({ files, settling }: Changes, contributionOf: ContributionOf): readonly Choice[] =>
+  files.map(current => {
+    const { file, before } = current
+    const candidate = contributionOf(candidateOf(current, settling))
+    const content = lastGoodOf(before)
+    const lastGood = content === candidate.content ? candidate : content && contributionOf(content)
+    return { file, before, candidate, lastGood, chosen: ifValid(candidate) ?? ifValid(lastGood) }
+  })
+
+/**
+ * Returns a file's newest content, with two exceptions in which the last good content stays. A blank file may still be
+ * being written. An HCL file that has lost a setting may be incomplete, and settings apply together.
+ */
+function candidateOf({ file, before }: CurrentFile, settling: Changes['settling']): ConfigContent {
+  const newest = file.content
+  const lastGood = lastGoodOf(before)
+  if (newest === lastGood || lastGood?.ok !== true) return newest
+  const mayBeIncomplete = settling.has(file.path) && lacksKeys(newest.settings, before?.running?.settings)
+  return newest.blank || mayBeIncomplete ? lastGood : newest
+}
+
+/** Returns a version if it has no error of its own. */
+export const ifValid = (version: Contribution | undefined): Contribution | undefined =>
+  version?.content.ok === true && version.entries.ok ? version : undefined
+
+/** Replaces a chosen candidate with the last good version. If that was chosen already, no version runs. */
+export function fallBack(choice: Choice): Choice {
+  const { chosen, candidate, lastGood } = choice
+  return { ...choice, chosen: chosen === candidate && lastGood !== candidate ? ifValid(lastGood) : undefined }
+}
+
+export const isRejected = ({ chosen, candidate }: Choice): boolean => chosen !== candidate
+
+/** Whether the last load applied the chosen version. */
+export const wasRunning = ({ chosen, before }: Choice): boolean =>
+  chosen !== undefined && chosen.content === before?.running
+
+/** Whether the data directory has the chosen version, so this process or an earlier one has applied it. */
+export const wasStored = ({ chosen, before }: Choice): boolean =>
+  chosen !== undefined && chosen.content.text === before?.stored?.text
+
+/** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
+export function entryLimits({ files, settling }: Changes, flags: FlagSettings): EntryLimits {
+  let inFiles: unknown
+  for (const file of files) inFiles = candidateOf(file, settling).settings?.check_output_max_size ?? inFiles
+  const size = flags.last.check_output_max_size ?? inFiles
+  const isValid = typeof size === 'number' && Number.isInteger(size) && size > 0
+  return { checkOutputMaxSize: isValid ? size : defaultOutputSize }
+}
