@@ -1,6 +1,5 @@
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
-import type { ConfigContent } from '../read/content.js'
 import { findChanges } from './changes.js'
 import { uncached, type Computations } from './computations.js'
 import { combineRules } from './conflicts/conflict-rules.js'
@@ -14,7 +13,10 @@ import { blankFileIn, unfinishedFiles } from './removals/unfinished-files.js'
 import { waitingFiles } from './removals/waiting-files.js'
 import { reportLoad } from './report.js'
 import { decideSettings } from './settings/decide-settings.js'
-import { chooseVersions, entryLimits } from './versions.js'
+import type { SettingsState } from './settings/settings-state.js'
+import { chooseVersions, withContributions, type ContributionOf } from './versions.js'
+
+const defaultOutputSize = 4096
 
 /**
  * Why a load happens. At a `start` and a requested `reload` the files count as complete, so nothing is delayed.
@@ -46,18 +48,19 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const changes = findChanges(memory, disk, moment)
 
   // 2. Versions: a file that is invalid or blank runs its last good content.
-  const limits = entryLimits(changes, disk.process.flagSettings)
-  const contributionOf = (content: ConfigContent) => compute.contribution(content, limits)
-  const versions = chooseVersions(changes, contributionOf)
+  const versions = chooseVersions(changes, contributionsUnder(memory.settings, compute))
 
   // 3. Settings: all of them apply, or the previous ones stay.
   const unfinished = unfinishedFiles(memory.entries.unfinished, versions, moment)
-  const { settings, choices } = decideSettings(memory.settings, versions, {
+  const { settings, choices: allowed } = decideSettings(memory.settings, versions, {
     disk,
     isRestart: memory.isRestart,
     deleted: [...changes.deletions.keys()].flatMap(path => memory.files.get(path)?.running ?? []),
     blankFile: blankFileIn(unfinished, memory.settings.heldBy, moment),
   })
+  const contributionOf = contributionsUnder(settings, compute)
+  const hasSameLimit = outputSizeIn(settings) === outputSizeIn(memory.settings)
+  const choices = hasSameLimit ? allowed : allowed.map(choice => withContributions(choice, contributionOf))
 
   // 4. Conflicts: a version that clashes with another file, or with the settings, falls back too.
   const rules = combineRules(settings, memory.combined, choices, disk.process.environment.partial)
@@ -75,4 +78,12 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf, compute })
   const next = remember(memory, disk, outcome)
   return { memory: next, load, writes: writesBetween(memory, next) }
+}
+
+/** `check_output_max_size` is a part of each check's definition. It never decides whether a file is valid. */
+const outputSizeIn = ({ running }: SettingsState): number => running?.settings.checkOutputMaxSize ?? defaultOutputSize
+
+function contributionsUnder(settings: SettingsState, compute: Computations): ContributionOf {
+  const limits = { checkOutputMaxSize: outputSizeIn(settings) }
+  return content => compute.contribution(content, limits)
 }

@@ -1,12 +1,8 @@
 import type { Contribution } from '../combine/contribution.js'
-import type { EntryLimits } from '../complete/entries.js'
 import type { ConfigContent } from '../read/content.js'
-import type { FlagSettings } from '../read/flag-settings.js'
 import type { Changes, CurrentFile } from './changes.js'
 import { lastGoodOf } from './memory.js'
 import { lacksKeys } from './settings/guards.js'
-
-const defaultOutputSize = 4096
 
 /** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last good version. */
 export interface Choice extends CurrentFile {
@@ -63,11 +59,10 @@ export const wasRunning = ({ chosen, before }: Choice): boolean =>
 export const wasStored = ({ chosen, before }: Choice): boolean =>
   chosen !== undefined && chosen.content.text === before?.stored?.text
 
-/** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
-export function entryLimits({ files, settling }: Changes, flags: FlagSettings): EntryLimits {
-  let inFiles: unknown
-  for (const file of files) inFiles = candidateOf(file, settling).settings?.check_output_max_size ?? inFiles
-  const size = flags.last.check_output_max_size ?? inFiles
-  const isValid = typeof size === 'number' && Number.isInteger(size) && size > 0
-  return { checkOutputMaxSize: isValid ? size : defaultOutputSize }
+/** Returns the same choice of contents, with declarations that were completed again. */
+export function withContributions(choice: Choice, contributionOf: ContributionOf): Choice {
+  const candidate = contributionOf(choice.candidate.content)
+  const lastGood =
+    choice.lastGood === choice.candidate ? candidate : choice.lastGood && contributionOf(choice.lastGood.content)
+  return { ...choice, candidate, lastGood, chosen: isRejected(choice) ? choice.chosen && lastGood : candidate }
 }

@@ -5,6 +5,7 @@ import { describe } from '../entries.js'
 import { isSetting, settingKeys, type Item, type SettingValues } from '../items.js'
 import type { StartRejected } from '../machine.js'
 import type { Snapshot } from '../snapshot.js'
+import { idsOf } from './files.js'
 import { violated } from './violation.js'
 
 const defaults: SettingValues = Object.fromEntries(
@@ -51,6 +52,7 @@ export class SettingRules {
       if (check.probe.startsWith('script') && now.settings.enable_local_script_checks !== true)
         if (now.start === undefined && describe(before.declared.checks.get(check.id)) !== describe(check))
           violated('scripts', `${describe(check)} was accepted while scripts are disabled`)
+    this.#verifyOutputLimit(now)
     if (now.reload !== undefined || now.start !== undefined) this.#forgetVersions(now)
   }
 
@@ -73,6 +75,17 @@ export class SettingRules {
     }
     if (!possible.some(values => isDeepStrictEqual(values, now.configured)))
       violated('settings', `the agent has ${JSON.stringify(now.configured)}, but expected ${JSON.stringify(possible)}`)
+  }
+
+  /** `check_output_max_size` applies to the checks in files at once, but only together with the other settings. */
+  #verifyOutputLimit(now: Snapshot): void {
+    const limit = now.configured.check_output_max_size
+    for (const check of now.declared.checks.values()) {
+      if (check.outputMaxSize === limit) continue
+      // A check whose removal is delayed or held stays as it was.
+      if (idsOf(this.#appliedVersion(check.file, now)).includes(check.id))
+        violated('output-limit', `${describe(check)} has the limit ${check.outputMaxSize} instead of ${String(limit)}`)
+    }
   }
 
   /** The versions of a file whose settings may be in force. */
