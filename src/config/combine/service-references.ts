@@ -50,7 +50,7 @@ export function referenceDiagnostics(
     const hint =
       compared > maxComparisons || services.has(id)
         ? 'name a service that is declared'
-        : suggestion(id, [...new Set([...services.keys(), ...registered])])
+        : suggestion(id, [...new Set([...services.keys(), ...registered])].sort())
     return { ...base, code: 'unknown-service', message: `ServiceID ${quote(id)} does not exist`, hint }
   }
   return [...grouped(references, ({ claim }) => claim.contribution.file)].flatMap(([file, checks]) => {

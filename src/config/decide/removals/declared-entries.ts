@@ -55,11 +55,11 @@ export function declares(all: DeclaredEntries, { list, id, declared }: Entry, be
   )
 }
 
-/** Returns the entries that only `before` has, including the checks inside a service that both have. */
+/** Returns the entries that only `before` has, sorted by ID. The checks inside a service that both have count too. */
 export function removedEntries(before: DeclaredEntries, after: DeclaredEntries): readonly Entry[] {
   const removed: Entry[] = []
   for (const list of lists)
-    for (const id of OverlayMap.differingKeys<object>(before[list], after[list])) {
+    for (const id of OverlayMap.differingKeys<object>(before[list], after[list]).toSorted()) {
       const [declared, next] = [before[list].get(id), after[list].get(id)]
       if (declared === undefined) continue
       if (next === undefined) removed.push({ list, id, declared })
