@@ -22,7 +22,7 @@ export interface Changes {
   readonly gone: readonly string[]
   /** The deletions that do not take effect yet, by path. */
   readonly deletions: ReadonlyMap<string, DeploymentEvent>
-  /** The deleted files whose bytes have appeared under another name. They are not among the `deletions`. */
+  /** The deleted files whose running content has appeared under another name. They are not among the `deletions`. */
   readonly renames: readonly Rename[]
   readonly settling: Memory['settling']
 }
@@ -67,7 +67,8 @@ function delayedDeletions(memory: Memory, gone: readonly string[], saved: readon
   for (const path of gone) {
     const event = memory.deletions.get(path) ?? eventAt(moment)
     if (!isRecent(event, moment)) continue
-    const to = savedByHash.get(memory.files.get(path)?.file.hash ?? '')
+    const { file, running } = memory.files.get(path) ?? {}
+    const to = file !== undefined && file.content === running ? savedByHash.get(file.hash) : undefined
     if (to === undefined) deletions.set(path, event)
     else renames.push({ from: path, to, event })
   }
