@@ -94,6 +94,6 @@ void t.test('the caches change no decision, and a decision changes none of its i
       if (!isDiscarded) store(stored, plain.writes)
     }
   })
-  fc.assert(property, { numRuns: propertyRuns(20) })
+  fc.assert(property, { numRuns: propertyRuns(40) })
   t.ok(incremental > 0, 'some loads combined only the changed files')
 })

@@ -20,9 +20,25 @@ const cases: Readonly<Record<string, readonly Row[]>> = {
     ['timer', 5000, {}, 'api'],
   ],
   'a requested reload applies a deletion at once': [start, ['reload', 10, { 'a.json': undefined }, '']],
-  'a service that leaves a JSON file is removed at once': [
+  'without a REVISION file, a service that leaves a JSON file is removed at once': [
     start,
     ['file-event', 10, { 'a.json': services('db') }, 'db'],
+  ],
+  'with a REVISION file, a service that moves between files never stops': [
+    start,
+    ['file-event', 10, { REVISION: 'one' }, 'db web'],
+    ['file-event', 5000, { 'a.json': services('db') }, 'db web'],
+    ['file-event', 7900, { 'b.json': services('api') }, 'api db web'],
+    ['file-event', 10_800, { 'c.json': services('web') }, 'api db web'],
+    ['timer', 60_000, {}, 'api db web'],
+  ],
+  'with a REVISION file, a service that leaves a file runs until the deployment ends or a reload': [
+    ['start', 0, { 'a.json': services('api', 'db'), 'b.hcl': hcl('web'), 'REVISION': '' }, 'api db web'],
+    ['file-event', 10, { 'a.json': services('db'), 'b.hcl': hcl('dns') }, 'api db dns web'],
+    ['timer', 3009, {}, 'api db dns web'],
+    ['timer', 3010, {}, 'db dns'],
+    ['file-event', 5000, { 'a.json': {} }, 'db dns'],
+    ['reload', 5010, {}, 'dns'],
   ],
   'a service that leaves an HCL file runs until the file has settled': [
     ['start', 0, { 'a.hcl': hcl('db', 'web') }, 'db web'],

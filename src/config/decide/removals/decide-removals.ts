@@ -1,3 +1,4 @@
+import type { Disk } from '../../disk/disk.js'
 import type { DeclaredEntries } from '../../types.js'
 import type { Changes } from '../changes.js'
 import type { ResolvedConflicts } from '../conflicts/resolve-conflicts.js'
@@ -17,6 +18,7 @@ export interface EntryState {
 
 interface RemovalInput {
   readonly memory: Memory
+  readonly disk: Disk
   readonly changes: Changes
   readonly conflicts: ResolvedConflicts
   readonly moment: Moment
@@ -31,7 +33,7 @@ export interface RemovalDecision {
 /**
  * Decides when something that the chosen versions no longer declare stops running:
  * - What an HCL file drops runs until the file has settled.
- * - The entries of a deleted file run until the deployment ends.
+ * - The entries of a deleted file run until the deployment ends. With a `REVISION` file, so do those of an edited file.
  * - If a deployment leaves a file invalid or blank, whatever the deployment removed runs until that file is fixed.
  */
 export function decideRemovals(before: EntryState, input: RemovalInput): RemovalDecision {
@@ -63,7 +65,7 @@ export function decideRemovals(before: EntryState, input: RemovalInput): Removal
   return { entries: { declared, removals, unfinished }, deletions, deployment }
 }
 
-function newRemovals(before: EntryState, { memory, conflicts, moment }: RemovalInput): readonly Removal[] {
+function newRemovals(before: EntryState, { memory, disk, conflicts, moment }: RemovalInput): readonly Removal[] {
   const known = new Map(before.removals.map(removal => [entryKey(removal), removal]))
   const textOf = (entry: Entry): string => {
     const { origin } = entry.declared
@@ -72,11 +74,13 @@ function newRemovals(before: EntryState, { memory, conflicts, moment }: RemovalI
     if (service?.declared.origin === origin) return service.text
     return lastGoodOf(memory.files.get(origin.file))?.text ?? ''
   }
+  // A REVISION file shows that a tool deploys these files, and such a tool cannot choose the order of its writes.
+  const state = disk.revisionFiles.length > 0 ? 'delayed' : 'settling'
   const added = new Map<string, Removal>()
   for (const entry of removedEntries(before.declared, conflicts.combined.declared)) {
     const key = entryKey(entry)
     if (known.has(key) || added.has(key)) continue
-    added.set(key, { ...entry, text: textOf(entry), state: 'settling', event: eventAt(moment), heldBy: [] })
+    added.set(key, { ...entry, text: textOf(entry), state, event: eventAt(moment), heldBy: [] })
   }
   return [...added.values()]
 }

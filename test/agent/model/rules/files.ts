@@ -44,6 +44,8 @@ export class FileRules {
   readonly #applied = new Map<string, number>()
   #loads = 0
   #valueWritesRead = 0
+  /** Since when every load has found a `REVISION` file. */
+  #revisionSince = Infinity
 
   constructor(readonly disk: Disk) {}
 
@@ -58,6 +60,7 @@ export class FileRules {
   }
 
   verify(before: Snapshot, now: Snapshot): void {
+    this.#revisionSince = now.revisions.size === 0 ? Infinity : Math.min(this.#revisionSince, now.at)
     for (const service of before.declared.services.values())
       if (!now.declared.services.has(service.id) && !givesWay(service.id, before, now))
         this.#verifyRemoval(service, now)
@@ -138,8 +141,12 @@ export class FileRules {
       violated('lost', `${description} is gone, although no valid edit has removed it from ${file}`)
       return
     }
-    const delayOf = ({ after }: Edit) =>
-      after === undefined ? deletionDelayMs : file.endsWith('.hcl') ? hclDelayMs : 0
+    const delayOf = ({ after, at }: Edit) =>
+      after === undefined || (this.#revisionSince < at && !isSetting(entry))
+        ? deletionDelayMs
+        : file.endsWith('.hcl')
+          ? hclDelayMs
+          : 0
     if (!isFullLoad(now) && drops.every(drop => drop.loads === this.#loads && now.at < drop.at + delayOf(drop)))
       violated('removed-early', `${description} is gone ${now.at - first.at} ms after it has left ${file}`)
     const holder = drops.length === 1 && first.after === undefined ? this.#brokenWith(first) : undefined
