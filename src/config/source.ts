@@ -69,7 +69,7 @@ export class ConfigSource {
 
   /** The files of the last scan, by path. */
   get files(): ReadonlyMap<string, { readonly isLink: boolean }> {
-    return this.#disk.files
+    return this.#disk.byPath
   }
 
   /** See {@link fileDiffers}. */

@@ -55,7 +55,7 @@ export function loadWithoutMemory(input: ConfigInput): FirstLoad {
   const disk = scan(unscannedDisk(input), 'all', { lastRead: () => undefined, hasLastGood: () => false })
   const none = new Set<string>()
   const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none })
-  return { ...load, contents: [...disk.files.values()].map(({ content }) => content) }
+  return { ...load, contents: disk.files.map(({ content }) => content) }
 }
 
 /**

@@ -9,7 +9,7 @@ const services = (...names: readonly string[]) => ({ services: names.map(name =>
 const typo = (content: unknown): string => JSON.stringify(content).replace(':', ' ')
 const ids = ({ declared }: ConfigLoad): string => [...declared.services.keys()].sort().join(' ')
 const all = ({ declared }: ConfigLoad): readonly unknown[] => [
-  ...[declared.services, declared.checks, declared.objects].flatMap(map => [...map.keys()]),
+  ...[declared.services, declared.checks, declared.objects].flatMap(map => [...map.keys()].sort()),
   ...[...declared.templates.keys()].map(file => path.basename(file)),
   ...declared.watches.map(({ written }) => written.type),
 ]
@@ -22,7 +22,7 @@ const everything = {
   templates: [{ contents: 'x', destination: 'out.txt' }],
   watches: [{ type: 'nodes', args: ['true'] }],
 }
-const allIds = ['web', 'disk', 'key/secret-name', 'query/q', 'node/rds', 'out.txt', 'nodes']
+const allIds = ['web', 'disk', 'key/secret-name', 'node/rds', 'query/q', 'out.txt', 'nodes']
 
 t.test('a deleted file takes effect after three seconds', t => {
   const conf = watchedConf(t, { 'a.json': everything, 'b.json': {} })

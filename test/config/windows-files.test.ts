@@ -48,6 +48,11 @@ t.test('a file whose name changes only in letter case is not read twice', async 
   conf.load()
   fs.renameSync(conf.path('web.json'), conf.path('moved'))
   fs.renameSync(conf.path('moved'), conf.path('Web.json'))
+  // Like Windows and macOS, find the file under each spelling.
+  for (const name of ['statSync', 'lstatSync', 'readFileSync'] as const) {
+    const original = fs[name] as (file: string, options: unknown) => unknown
+    t.capture(fs, name, (file: string, options: unknown) => original(file.replace(/web\.json$/i, 'Web.json'), options))
+  }
   const load = conf.onEvent(['Web.json'])
   t.strictSame([states(load), findings(load)], [['Web.json applied'], []])
 })

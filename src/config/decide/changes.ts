@@ -1,21 +1,24 @@
-import type { Disk } from '../disk/disk.js'
+import type { MemoList } from '../../lib/data/memo-list.js'
+import { isFragment, type Disk } from '../disk/disk.js'
 import type { DiskFile } from '../disk/read-file.js'
+import type { Computations } from './computations.js'
 import { eventAt, isRecent, type DeploymentEvent, type Moment } from './deployment.js'
 import type { FileMemory, Memory, SettlingFile } from './memory.js'
 
 /** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
 
-/** A file on the disk, and what the last load knew about it. */
-export interface CurrentFile {
-  readonly file: DiskFile
-  readonly before: FileMemory | undefined
+/** A file on the disk, with the contents that the memory has of it. An unchanged file is the memory's own object. */
+export interface CurrentFile extends FileMemory {
+  /** Whether the scan has read it again since the last load. */
+  readonly isReread?: true
+  readonly isSettling?: true
 }
 
 /** How the disk differs from the memory. */
 export interface Changes {
   /** All files in merge order, followed by the values of `-hcl`. */
-  readonly files: readonly CurrentFile[]
+  readonly files: MemoList<CurrentFile>
   /** The files that have appeared or were written since the last load. */
   readonly saved: readonly DiskFile[]
   /** The paths in the memory that the disk lacks. */
@@ -34,27 +37,37 @@ interface Rename {
 }
 
 /** Finds what was saved, deleted and renamed, and which of these changes may be incomplete. */
-export function findChanges(memory: Memory, disk: Disk, moment: Moment): Changes {
-  const withMemory = (file: DiskFile): CurrentFile => ({ file, before: memory.files.get(file.path) })
-  const onDisk = [...disk.files.values()].map(withMemory)
-  const files = onDisk.concat(disk.fragments.map(withMemory))
-  const saved = onDisk.filter(one => isSaved(one, memory))
-  const gone = gonePaths(memory, files)
+export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute: Computations): Changes {
+  const fragments = disk.fragments.map(file => currentFile(file, memory.files))
+  const onDisk = compute.currentFiles(disk, memory.files)
+  const reread = onDisk.filter(isReread)
+  const saved = reread.filter(({ file }) => isSaved(file, memory))
   const savedFiles = saved.map(({ file }) => file)
+  const gone = gonePaths(memory, disk, reread)
   const { deletions, renames } = delayedDeletions(memory, gone, savedFiles, moment)
-  return { files, saved: savedFiles, gone, deletions, renames, settling: settlingFiles(memory, saved, moment) }
+  const settling = settlingFiles(memory, saved, moment)
+  const mark = (one: CurrentFile): CurrentFile => (settling.has(one.file.path) ? { ...one, isSettling: true } : one)
+  const files = compute.list((settling.size === 0 ? onDisk.items : onDisk.items.map(mark)).concat(fragments))
+  return { files, saved: savedFiles, gone, deletions, renames, settling }
 }
 
-function isSaved({ file, before }: CurrentFile, { deletions }: Memory): boolean {
-  if (before === undefined || deletions.has(file.path)) return true
-  return file.hash !== before.file.hash || file.signature !== before.file.signature
+export function currentFile(file: DiskFile, known: Memory['files']): CurrentFile {
+  const before = known.get(file.path)
+  return before?.file === file ? before : { file, running: before?.running, stored: before?.stored, isReread: true }
 }
 
-function gonePaths(memory: Memory, files: readonly CurrentFile[]): readonly string[] {
-  const known = files.filter(({ before }) => before !== undefined)
-  if (known.length === memory.files.size) return []
-  const present = new Set(known.map(({ file }) => file.path))
-  return [...memory.files.keys()].filter(path => !present.has(path))
+const isReread = (file: CurrentFile): boolean => file.isReread === true
+
+function isSaved({ path, hash, signature }: DiskFile, { files, deletions }: Memory): boolean {
+  const before = files.get(path)?.file
+  return before === undefined || deletions.has(path) || hash !== before.hash || signature !== before.signature
+}
+
+function gonePaths(memory: Memory, disk: Disk, reread: readonly CurrentFile[]): readonly string[] {
+  const added = reread.filter(({ file }) => !memory.files.has(file.path))
+  const fragments = disk.fragments.filter(({ path }) => memory.files.has(path))
+  if (memory.files.size - fragments.length + added.length === disk.files.length) return []
+  return [...memory.files.keys()].filter(path => !disk.byPath.has(path) && !isFragment(disk, path))
 }
 
 /** A deleted file runs until the deployment ends, since a tool may delete files and copy them again. */
@@ -79,9 +92,9 @@ function delayedDeletions(memory: Memory, gone: readonly string[], saved: readon
 function settlingFiles(memory: Memory, saved: readonly CurrentFile[], { now, mayDelay }: Moment): Memory['settling'] {
   if (!mayDelay) return new Map()
   const settling = new Map<string, SettlingFile>(memory.settling)
-  for (const { file, before } of saved) {
+  for (const { file, running } of saved) {
     const { path, format, content } = file
-    if (format !== 'hcl' || content === (settling.get(path)?.content ?? before?.running)) continue
+    if (format !== 'hcl' || content === (settling.get(path)?.content ?? running)) continue
     const mayBeIncomplete = content.ok && !content.blank && !/^\s*\{/.test(content.text)
     if (mayBeIncomplete) settling.set(path, { content, endsAt: now + settleDelayMs })
     else settling.delete(path)

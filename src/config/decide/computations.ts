@@ -1,39 +1,45 @@
+import { mapReusing, MemoList, type ListMemo, type Mapped } from '../../lib/data/memo-list.js'
+import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { combine } from '../combine/combine.js'
 import { contributionOf, type Contribution } from '../combine/contribution.js'
 import { recombine, type Combination } from '../combine/recombine.js'
-import { entriesOf, type EntryLimits } from '../complete/entries.js'
+import { entriesOf } from '../complete/entries.js'
+import type { Disk } from '../disk/disk.js'
 import type { DiskFile } from '../disk/read-file.js'
-import type { LoadedFile } from '../loaded-file.js'
 import type { ConfigContent } from '../read/content.js'
+import { currentFile, type CurrentFile } from './changes.js'
 import type { Combine } from './conflicts/resolve-conflicts.js'
-import { cleanReport } from './file-reports.js'
+import type { Memory } from './memory.js'
+import type { ContributionOf } from './versions.js'
 
 /** The pure functions that are too slow to repeat for each of thousands of unchanged files. */
 export interface Computations {
-  readonly contribution: (content: ConfigContent, limits: EntryLimits) => Contribution
+  readonly list: <Item>(items: readonly Item[]) => MemoList<Item>
+  readonly currentFiles: (disk: Disk, known: Memory['files']) => MemoList<CurrentFile>
+  readonly contributions: (checkOutputMaxSize: number) => ContributionOf
   readonly combine: Combine
-  readonly cleanReport: (file: DiskFile, version: Contribution) => LoadedFile
 }
 
 export const uncached: Computations = {
-  contribution: (content, limits) => contributionOf(content.file, content, entriesOf(content, limits)),
+  list: items => new MemoList(items),
+  currentFiles: (disk, known) => new MemoList(disk.files.map(file => currentFile(file, known))),
+  contributions: checkOutputMaxSize => content =>
+    contributionOf(content.file, content, entriesOf(content, { checkOutputMaxSize })),
   combine,
-  cleanReport,
 }
 
 /** Returns the same functions with caches. Their results are equal, except for the order of the keys in maps. */
 export function cached(): Computations {
-  let contributions = new WeakMap<ConfigContent, Contribution>()
-  let outputSize: number | undefined
+  const memo: ListMemo = new WeakMap()
+  let lastContributions: { readonly size: number; readonly compute: ContributionOf } | undefined
   let lastCombination: Combination | undefined
-  const reports = new WeakMap<Contribution, LoadedFile>()
   return {
-    contribution(content, limits) {
-      if (limits.checkOutputMaxSize !== outputSize) contributions = new WeakMap()
-      outputSize = limits.checkOutputMaxSize
-      let result = contributions.get(content)
-      if (result === undefined) contributions.set(content, (result = uncached.contribution(content, limits)))
-      return result
+    list: items => new MemoList(items, memo),
+    currentFiles: cachedCurrentFiles(memo),
+    contributions(size) {
+      if (lastContributions?.size !== size)
+        lastContributions = { size, compute: byContent(uncached.contributions(size)) }
+      return lastContributions.compute
     },
     combine(versions, rules) {
       const result = recombine(lastCombination, versions, rules) ?? combine(versions, rules)
@@ -42,10 +48,32 @@ export function cached(): Computations {
         lastCombination = { ...result, contributions: versions, scriptsAllowed, settings }
       return result
     },
-    cleanReport(file, version) {
-      let result = reports.get(version)
-      if (result?.hash !== file.hash) reports.set(version, (result = cleanReport(file, version)))
-      return result
-    },
+  }
+}
+
+/** With more changes to the memory than this, finding each of them in the list takes longer than making a new list. */
+const maxOutdated = 100
+
+function cachedCurrentFiles(memo: ListMemo): Computations['currentFiles'] {
+  let last: Mapped<DiskFile, CurrentFile> = { items: [], results: [] }
+  let lastKnown: Memory['files'] = new Map()
+  return ({ files, byPath }, known) => {
+    const outdated = OverlayMap.differingKeys(lastKnown, known).flatMap(path => byPath.get(path) ?? [])
+    const compute = (file: DiskFile): CurrentFile => currentFile(file, known)
+    const reuses = outdated.length <= maxOutdated
+    const results = reuses ? mapReusing(files, last, compute) : files.map(compute)
+    if (reuses) for (const file of outdated) results[files.indexOf(file)] = compute(file)
+    last = { items: files, results }
+    lastKnown = known
+    return new MemoList(results, memo)
+  }
+}
+
+function byContent(compute: ContributionOf): ContributionOf {
+  const results = new WeakMap<ConfigContent, Contribution>()
+  return content => {
+    const result = results.get(content) ?? compute(content)
+    results.set(content, result)
+    return result
   }
 }

@@ -14,7 +14,7 @@ import { waitingFiles } from './removals/waiting-files.js'
 import { reportLoad } from './report.js'
 import { decideSettings } from './settings/decide-settings.js'
 import type { SettingsState } from './settings/settings-state.js'
-import { chooseVersions, withContributions, type ContributionOf } from './versions.js'
+import { chooseVersion, withContributions } from './versions.js'
 
 const defaultOutputSize = 4096
 
@@ -45,10 +45,10 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const moment = momentAt(now, cause !== 'start' && cause !== 'reload', memory.deployment)
 
   // 1. Changes: what was saved or deleted, and which of that may be incomplete.
-  const changes = findChanges(memory, disk, moment)
+  const changes = findChanges(memory, disk, moment, compute)
 
   // 2. Versions: a file that is invalid or blank runs its last good content.
-  const versions = chooseVersions(changes, contributionsUnder(memory.settings, compute))
+  const versions = changes.files.map(chooseVersion, compute.contributions(outputSizeIn(memory.settings)))
 
   // 3. Settings: all of them apply, or the previous ones stay.
   const unfinished = unfinishedFiles(memory.entries.unfinished, versions, moment)
@@ -58,9 +58,9 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
     deleted: [...changes.deletions.keys()].flatMap(path => memory.files.get(path)?.running ?? []),
     blankFile: blankFileIn(unfinished, memory.settings.heldBy, moment),
   })
-  const contributionOf = contributionsUnder(settings, compute)
+  const contributionOf = compute.contributions(outputSizeIn(settings))
   const hasSameLimit = outputSizeIn(settings) === outputSizeIn(memory.settings)
-  const choices = hasSameLimit ? allowed : allowed.map(choice => withContributions(choice, contributionOf))
+  const choices = hasSameLimit ? allowed : allowed.map(withContributions, contributionOf)
 
   // 4. Conflicts: a version that clashes with another file, or with the settings, falls back too.
   const rules = combineRules(settings, memory.combined, choices, disk.process.environment.partial)
@@ -75,15 +75,10 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
 
   // 6. Results: the report for the agent, and the memory for the next load.
   const outcome = { changes, settings, conflicts, removals, waiting }
-  const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf, compute })
+  const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf })
   const next = remember(memory, disk, outcome)
   return { memory: next, load, writes: writesBetween(memory, next) }
 }
 
 /** `check_output_max_size` is a part of each check's definition. It never decides whether a file is valid. */
 const outputSizeIn = ({ running }: SettingsState): number => running?.settings.checkOutputMaxSize ?? defaultOutputSize
-
-function contributionsUnder(settings: SettingsState, compute: Computations): ContributionOf {
-  const limits = { checkOutputMaxSize: outputSizeIn(settings) }
-  return content => compute.contribution(content, limits)
-}

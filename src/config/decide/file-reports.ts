@@ -1,7 +1,6 @@
 import { grouped } from '../../lib/data/grouped.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { Disk } from '../disk/disk.js'
-import type { DiskFile } from '../disk/read-file.js'
 import { subjectsOf } from '../file-subjects.js'
 import type { LoadedFile } from '../loaded-file.js'
 import { diagnosticIn, type ConfigContent } from '../read/content.js'
@@ -9,15 +8,13 @@ import { capped } from '../read/diagnostic-limit.js'
 import { quote } from '../read/key-diagnostic.js'
 import { maskDiagnostics } from '../read/mask-diagnostics.js'
 import type { Diagnostic } from '../types.js'
-import type { Computations } from './computations.js'
-import { isRejected, type Choice, type ContributionOf } from './versions.js'
+import { isRejected, type Choice, type Choices, type ContributionOf } from './versions.js'
 
 interface FileReportContext {
   readonly disk: Disk
   /** The HCL files whose stored content still runs in part. */
   readonly unsettled: ReadonlySet<string>
   readonly contributionOf: ContributionOf
-  readonly compute: Computations
 }
 
 const nothing: readonly Diagnostic[] = []
@@ -27,43 +24,48 @@ const nothing: readonly Diagnostic[] = []
  * @param others the diagnostics that no file has by itself
  */
 export function reportFiles(
-  choices: readonly Choice[],
+  choices: Choices,
   others: readonly Diagnostic[],
   context: FileReportContext,
 ): { readonly files: readonly LoadedFile[]; readonly diagnostics: readonly Diagnostic[] } {
-  const { disk, unsettled, compute } = context
+  const { disk, unsettled } = context
   const byFile = grouped(others, ({ at }) => at?.file)
-  const files = choices.map(choice => {
-    const { file, candidate } = choice
-    const found = byFile.get(file.path)
-    const isClean = found === undefined && runsWithoutDiagnostics(choice) && !unsettled.has(file.path)
-    return isClean ? compute.cleanReport(file, candidate) : fileReport(choice, found ?? nothing, context)
+  const isAffected = ({ path }: LoadedFile): boolean => byFile.has(path) || unsettled.has(path)
+  const affectsAny = byFile.size + unsettled.size > 0
+  const cleanReports = choices.map(cleanReport).items
+  const detailed: LoadedFile[] = []
+  const files = choices.items.map((choice, i) => {
+    const clean = cleanReports[i]
+    if (clean !== undefined && !(affectsAny && isAffected(clean))) return clean
+    const report = fileReport(choice, byFile.get(choice.file.path) ?? nothing, context)
+    detailed.push(report)
+    return report
   })
-  const withDiagnostics = files.filter(({ diagnostics }) => diagnostics.length > 0)
-  const paths = new Set<string | undefined>(withDiagnostics.map(({ path }) => path))
+  const paths = new Set<string | undefined>(detailed.map(({ path }) => path))
   const outside = deduplicate(others.filter(({ at }) => !paths.has(at?.file)))
-  const inFiles = withDiagnostics.flatMap(({ diagnostics }) => diagnostics)
+  const inFiles = detailed.flatMap(({ diagnostics }) => diagnostics)
   return { files, diagnostics: [...maskDiagnostics(outside, [], disk.process.secrets), ...inFiles] }
 }
 
-const runsWithoutDiagnostics = ({ file: { content }, chosen }: Choice): boolean =>
-  chosen?.content === content
-  && content.diagnostics.length + chosen.entries.diagnostics.length + content.namedFiles.length === 0
-
-/** Returns the report of a file whose newest content runs, and has no diagnostics. */
-export const cleanReport = ({ path, format, hash }: DiskFile, version: Contribution): LoadedFile => ({
-  path,
-  format,
-  state: 'applied',
-  hash,
-  diagnostics: nothing,
-  subjects: subjectsOf(version.content),
-  ...counts(version),
-})
+/** Returns the report of a file whose newest content runs and has no diagnostics of its own, otherwise undefined. */
+function cleanReport({ file, chosen }: Choice): LoadedFile | undefined {
+  const { path, format, hash, content } = file
+  if (chosen?.content !== content) return undefined
+  if (content.diagnostics.length + chosen.entries.diagnostics.length + content.namedFiles.length > 0) return undefined
+  return {
+    path,
+    format,
+    state: 'applied',
+    hash,
+    diagnostics: nothing,
+    subjects: subjectsOf(content),
+    ...counts(chosen),
+  }
+}
 
 function fileReport(choice: Choice, others: readonly Diagnostic[], context: FileReportContext): LoadedFile {
   const { disk, unsettled, contributionOf } = context
-  const { file, before, candidate, chosen } = choice
+  const { file, stored, candidate, chosen } = choice
   const { path, format, hash, content: newest } = file
   const own = [...newest.diagnostics, ...contributionOf(newest).entries.diagnostics, ...missingFiles(newest, disk)]
   const texts = [newest.text, (chosen ?? candidate).content.text]
@@ -72,7 +74,7 @@ function fileReport(choice: Choice, others: readonly Diagnostic[], context: File
     isRejected(choice)
     || (newest.blank && chosen?.content !== newest)
     || diagnostics.some(({ severity }) => severity === 'error')
-  const versions = new Set([newest, chosen?.content, unsettled.has(path) ? before?.stored : undefined])
+  const versions = new Set([newest, chosen?.content, unsettled.has(path) ? stored : undefined])
   return {
     path,
     format,
@@ -80,7 +82,7 @@ function fileReport(choice: Choice, others: readonly Diagnostic[], context: File
     hash,
     diagnostics,
     subjects: [...versions].flatMap(content => (content === undefined ? [] : subjectsOf(content))),
-    hasLostContent: chosen === undefined && before?.stored !== undefined,
+    hasLostContent: chosen === undefined && stored !== undefined,
     ...counts(chosen),
   }
 }

@@ -8,6 +8,7 @@ import { encodeRemovals, removalRecordKey } from './removals/removal-record.js'
 import type { Waiting } from './removals/waiting-files.js'
 import { previousSettingsKey } from './settings/previous-settings.js'
 import type { SettingsState } from './settings/settings-state.js'
+import type { Choice } from './versions.js'
 
 /** The results of the stages of one load. */
 export interface Outcome {
@@ -50,11 +51,10 @@ function rememberFiles(
   { changes, conflicts, removals, waiting }: Outcome,
 ): Memory['files'] {
   const changed = new Map<string, FileMemory>()
-  for (const { file, before, chosen } of conflicts.choices) {
+  for (const { file, stored, chosen } of conflicts.choices.filter(differsFromMemory)) {
     const running = chosen?.content
-    if (file === before?.file && running === before.running && running === before.stored) continue
     const mayStore = running !== undefined && !waiting.unsettled.has(file.path) && !isFragment(disk, file.path)
-    changed.set(file.path, { file, running, stored: mayStore ? running : before?.stored })
+    changed.set(file.path, { file, running, stored: mayStore ? running : stored })
   }
   const files = OverlayMap.of(memory.files, changed)
   // A deleted file is forgotten, so a later file of that name has no last good content. However, a file that this
@@ -64,6 +64,9 @@ function rememberFiles(
   const forgotten = new Set(changes.gone.filter(path => !removals.deletions.has(path) && !mayExist(path)))
   return forgotten.size === 0 ? files : new Map([...files].filter(([path]) => !forgotten.has(path)))
 }
+
+const differsFromMemory = ({ isReread, running, stored, chosen }: Choice): boolean =>
+  isReread || chosen?.content !== running || chosen?.content !== stored
 
 /** Returns the writes that make the data directory hold `after` instead of `before`. */
 export function writesBetween(before: Memory, after: Memory): readonly Write[] {

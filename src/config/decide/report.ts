@@ -4,11 +4,10 @@ import type { Merged } from '../combine/merge.js'
 import { referenceDiagnostics, serviceOf } from '../combine/service-references.js'
 import type { ConfigLoad } from '../config-load.js'
 import { pathErrors, pathWarnings, type Disk } from '../disk/disk.js'
-import { withoutNamedFiles, type NamingContent } from '../named-files.js'
-import { configFilesOf } from '../private/config-files.js'
+import { pathsIn, withoutNamedFiles } from '../named-files.js'
+import { configFilesOf, mayNameSecretFiles } from '../private/config-files.js'
 import type { ConfigContent } from '../read/content.js'
 import type { Diagnostic } from '../types.js'
-import type { Computations } from './computations.js'
 import { conflictDiagnostics, unresolvedChecks } from './conflicts/conflict-diagnostics.js'
 import type { Occasion } from './decide.js'
 import type { Moment } from './deployment.js'
@@ -16,7 +15,7 @@ import { reportFiles } from './file-reports.js'
 import type { Memory } from './memory.js'
 import type { Outcome } from './remember.js'
 import { heldRemovalWarnings } from './removals/held-warnings.js'
-import type { Choice, ContributionOf } from './versions.js'
+import { isRejected, type Choice, type Choices, type ContributionOf } from './versions.js'
 
 interface ReportContext {
   /** From before this load. */
@@ -26,16 +25,15 @@ interface ReportContext {
   readonly moment: Moment
   readonly rules: CombineRules
   readonly contributionOf: ContributionOf
-  readonly compute: Computations
 }
 
 /** Describes what should run, and what is wrong. */
 export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad {
   const { changes, settings, conflicts, removals, waiting } = outcome
-  const { memory, disk, moment, contributionOf, compute } = context
+  const { memory, disk, moment, contributionOf } = context
   const { process } = disk
   const { running } = settings
-  const contents = newestAndChosen(conflicts.choices)
+  const { choices } = conflicts
 
   const errorsOfPaths = pathErrors(disk)
   const { undeclaredServices, diagnostics: ofEntries } = reportEntries(outcome, context)
@@ -43,12 +41,12 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
     ...process.flagSettings.diagnostics,
     ...errorsOfPaths,
     ...pathWarnings(disk),
-    ...skippedFileWarnings(disk, contents),
+    ...skippedFileWarnings(disk, choices),
     ...settings.diagnostics,
     ...ofEntries,
   ]
   const { unsettled } = waiting
-  const { files, diagnostics } = reportFiles(conflicts.choices, others, { disk, unsettled, contributionOf, compute })
+  const { files, diagnostics } = reportFiles(choices, others, { disk, unsettled, contributionOf })
 
   const hasChanges = changes.saved.length > 0 || changes.gone.some(path => !memory.deletions.has(path))
   return {
@@ -57,7 +55,7 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
     declared: {
       ...removals.entries.declared,
       access: running?.access ?? new Map(),
-      configFiles: configFilesOf(process, contents),
+      configFiles: configFilesOf(process, choices.filter(mayNameSecrets).flatMap(contentsOf)),
     },
     files,
     revisionFiles: disk.revisionFiles,
@@ -69,7 +67,7 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
       running !== undefined
       && errorsOfPaths.length === 0
       && !ofEntries.some(({ code }) => code === 'scripts-disabled')
-      && (memory.isRestart || files.every(({ state }) => state !== 'refused')),
+      && (memory.isRestart || choices.filter(isRejected).every(({ chosen }) => chosen !== undefined)),
     isDelayed: moment.mayDelay && !hasChanges,
     savedFiles: new Set(changes.saved.filter(({ hash }) => hash !== '').map(({ path }) => path)),
     removedOrigins: new Set(removals.entries.removals.map(({ declared }) => declared.origin)),
@@ -96,28 +94,20 @@ function reportEntries({ conflicts, removals }: Outcome, { memory, occasion, rul
   return { diagnostics, undeclaredServices }
 }
 
-function newestAndChosen(choices: readonly Choice[]): readonly ConfigContent[] {
-  const contents: ConfigContent[] = []
-  for (const { file, chosen } of choices) {
-    contents.push(file.content)
-    if (chosen !== undefined && chosen.content !== file.content) contents.push(chosen.content)
-  }
-  return contents
-}
+/** The newest content, and the running one if that differs. */
+const contentsOf = ({ file: { content }, chosen }: Choice): readonly ConfigContent[] =>
+  chosen === undefined || chosen.content === content ? [content] : [content, chosen.content]
+
+const mayNameSecrets = (choice: Choice): boolean => contentsOf(choice).some(mayNameSecretFiles)
+
+const namesPaths = (choice: Choice): boolean => contentsOf(choice).some(content => pathsIn(content).length > 0)
 
 /** A skipped file gets no warning if a flag or a config file names it. */
-function skippedFileWarnings(
-  { skipped, process, lookup }: Disk,
-  contents: readonly ConfigContent[],
-): readonly Diagnostic[] {
+function skippedFileWarnings({ skipped, process, lookup }: Disk, choices: Choices): readonly Diagnostic[] {
   const { first, last } = process.flagSettings
   const warnings = [...skipped.values()].filter(warning => warning !== undefined)
-  const naming = (): readonly NamingContent[] => [
-    { file: '', written: first },
-    { file: '', written: last },
-    ...contents,
-  ]
-  return withoutNamedFiles(warnings, naming, lookup)
+  const flags = [first, last].map(written => ({ file: '', written }))
+  return withoutNamedFiles(warnings, () => [...flags, ...choices.filter(namesPaths).flatMap(contentsOf)], lookup)
 }
 
 /** A separate function, so that the closure retains nothing else from the load. */

@@ -1,11 +1,13 @@
+import type { MemoList } from '../../lib/data/memo-list.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { ConfigContent } from '../read/content.js'
-import type { Changes, CurrentFile } from './changes.js'
-import { lastGoodOf } from './memory.js'
+import type { CurrentFile } from './changes.js'
+import { lastGoodOf, type FileMemory } from './memory.js'
 import { lacksKeys } from './settings/guards.js'
 
 /** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last good version. */
-export interface Choice extends CurrentFile {
+export interface Choice extends FileMemory {
+  readonly isReread: boolean
   /** The version that runs if it is valid; see {@link candidateOf}. */
   readonly candidate: Contribution
   /** The same object as the candidate if both have the same content. */
@@ -17,25 +19,27 @@ export interface Choice extends CurrentFile {
 /** Returns the declarations in one version of a file. */
 export type ContributionOf = (content: ConfigContent) => Contribution
 
-/** Chooses each file's candidate if it is valid on its own, and otherwise its last good version. */
-export const chooseVersions = ({ files, settling }: Changes, contributionOf: ContributionOf): readonly Choice[] =>
-  files.map(current => {
-    const { file, before } = current
-    const candidate = contributionOf(candidateOf(current, settling))
-    const content = lastGoodOf(before)
-    const lastGood = content === candidate.content ? candidate : content && contributionOf(content)
-    return { file, before, candidate, lastGood, chosen: ifValid(candidate) ?? ifValid(lastGood) }
-  })
+/** One for each file, in merge order. */
+export type Choices = MemoList<Choice>
+
+/** Chooses a file's candidate if it is valid on its own, and otherwise its last good version. */
+export function chooseVersion(current: CurrentFile, contributionOf: ContributionOf): Choice {
+  const { file, running, stored, isReread = false } = current
+  const candidate = contributionOf(candidateOf(current))
+  const content = lastGoodOf(current)
+  const lastGood = content === candidate.content ? candidate : content && contributionOf(content)
+  return { file, running, stored, isReread, candidate, lastGood, chosen: ifValid(candidate) ?? ifValid(lastGood) }
+}
 
 /**
  * Returns a file's newest content, with two exceptions in which the last good content stays. A blank file may still be
  * being written. An HCL file that has lost a setting may be incomplete, and settings apply together.
  */
-function candidateOf({ file, before }: CurrentFile, settling: Changes['settling']): ConfigContent {
-  const newest = file.content
-  const lastGood = lastGoodOf(before)
+function candidateOf(current: CurrentFile): ConfigContent {
+  const newest = current.file.content
+  const lastGood = lastGoodOf(current)
   if (newest === lastGood || lastGood?.ok !== true) return newest
-  const mayBeIncomplete = settling.has(file.path) && lacksKeys(newest.settings, before?.running?.settings)
+  const mayBeIncomplete = current.isSettling === true && lacksKeys(newest.settings, current.running?.settings)
   return newest.blank || mayBeIncomplete ? lastGood : newest
 }
 
@@ -52,12 +56,11 @@ export function fallBack(choice: Choice): Choice {
 export const isRejected = ({ chosen, candidate }: Choice): boolean => chosen !== candidate
 
 /** Whether the last load applied the chosen version. */
-export const wasRunning = ({ chosen, before }: Choice): boolean =>
-  chosen !== undefined && chosen.content === before?.running
+export const wasRunning = ({ chosen, running }: Choice): boolean => chosen !== undefined && chosen.content === running
 
 /** Whether the data directory has the chosen version, so this process or an earlier one has applied it. */
-export const wasStored = ({ chosen, before }: Choice): boolean =>
-  chosen !== undefined && chosen.content.text === before?.stored?.text
+export const wasStored = ({ chosen, stored }: Choice): boolean =>
+  chosen !== undefined && chosen.content.text === stored?.text
 
 /** Returns the same choice of contents, with declarations that were completed again. */
 export function withContributions(choice: Choice, contributionOf: ContributionOf): Choice {

@@ -10,14 +10,14 @@ import { isFailingDirectory, listRoot, locate, type Root } from './roots.js'
 
 /** Whether a file was written, added or removed since it was scanned. */
 export function fileDiffers(disk: Disk, file: string): boolean {
-  const known = disk.files.get(file)
+  const known = disk.byPath.get(file)
   if (known !== undefined && !disk.roots.some(isFailingDirectory)) return entrySignature(file) !== known.signature
   const found = locate(disk.roots, file)
   if (found === undefined) return false
   const { root } = found
   const signature = entrySignature(found.path)
   if (isFailingDirectory(root)) return signature !== undefined && errorDiffers(disk, root)
-  const scanned = disk.files.get(found.path)
+  const scanned = disk.byPath.get(found.path)
   if (scanned !== undefined) return signature !== scanned.signature
   if (!root.listing.folder) return false
   const name = path.basename(found.path)
@@ -36,7 +36,7 @@ export function listDifferences(disk: Disk): readonly string[] {
     if (names === undefined) return errorDiffers(disk, root) ? root.path : []
     // Join the directory only once, since there may be thousands of names.
     const prefix = path.join(root.path, ' ').slice(0, -1)
-    const others = new Set(names.filter(name => !disk.files.has(prefix + name) && mayWarnAbout(name)))
+    const others = new Set(names.filter(name => !disk.byPath.has(prefix + name) && mayWarnAbout(name)))
     const gone = listing.skipped.filter(name => !others.has(name))
     const added = [...others].filter(name => isConfigName(disk, name) || !disk.skipped.has(prefix + name))
     return [...gone, ...added, revisionFileName].map(name => prefix + name).filter(file => fileDiffers(disk, file))

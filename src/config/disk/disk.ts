@@ -18,8 +18,9 @@ import { unlistedRoot, type Root } from './roots.js'
 export interface Disk {
   readonly process: AgentProcess
   readonly roots: readonly Root[]
-  /** By path, in merge order: later files take precedence. A file that has not changed is the same object. */
-  readonly files: ReadonlyMap<string, DiskFile>
+  /** In merge order: later files take precedence. A file that has not changed is the same object. */
+  readonly files: readonly DiskFile[]
+  readonly byPath: ReadonlyMap<string, DiskFile>
   /** The values of `-hcl`, which follow the files. */
   readonly fragments: readonly DiskFile[]
   /** The same array until one of the files is written or removed. */
@@ -65,7 +66,8 @@ export function unscannedDisk(input: ConfigInput): Disk {
   return {
     process,
     roots: paths.map(unlistedRoot),
-    files: new Map(),
+    files: [],
+    byPath: new Map(),
     fragments: (flags.values.get('hcl') ?? []).map((text, i) => parseFragment(text, i, process)),
     revisionFiles: [],
     skipped: new Map(),

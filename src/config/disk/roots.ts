@@ -50,6 +50,7 @@ export function addNames(
   known: ReadonlyMap<string, unknown>,
   format: ConfigFormat | undefined,
 ): readonly Root[] | undefined {
+  if (mayOverlap(before)) return undefined
   const resolved = new Set([...changed].map(file => path.resolve(file)))
   if (before.some(root => (root.listing.folder && resolved.has(root.resolved)) || isReplaced(root))) return undefined
   let roots = before
@@ -79,9 +80,15 @@ function isReplaced({ path: given, listing }: Root): boolean {
 
 /** After a rename that changes only the letter case, Windows and macOS find the file under both names. */
 function differOnlyInCase(added: readonly string[], known: ReadonlyMap<string, unknown>): boolean {
-  if (added.length === 0) return false
+  // Where the letter case matters, a file is not found under another spelling, and thousands of names need no comparison.
+  if (!added.some(file => tryStat(withOtherCase(file)) !== undefined)) return false
   const inLowerCase = new Set(added.map(file => file.toLowerCase()))
   return [...known.keys()].some(file => inLowerCase.has(file.toLowerCase()))
+}
+
+function withOtherCase(file: string): string {
+  const name = path.basename(file)
+  return path.join(path.dirname(file), name === name.toLowerCase() ? name.toUpperCase() : name.toLowerCase())
 }
 
 /** Whether two roots may list the same file. */

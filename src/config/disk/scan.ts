@@ -1,4 +1,6 @@
 import path from 'node:path'
+import { mapReusing } from '../../lib/data/memo-list.js'
+import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { pathLookup } from '../path-lookup.js'
 import { skippedAt, type ListedFile } from '../read/listing.js'
@@ -20,12 +22,61 @@ export interface EarlierLoads {
 
 interface ScanContext {
   readonly previous: Disk
+  readonly changed: Changed
   readonly earlier: EarlierLoads
-  readonly isRequested: boolean
-  /** The changed files, by their paths in the listings. */
-  readonly reported: ReadonlySet<string>
-  /** Whether no other files need to be examined. */
-  readonly isIncremental: boolean
+}
+
+type Files = Pick<Disk, 'roots' | 'files' | 'byPath' | 'skipped'>
+
+/** Reads and parses what has changed since `previous`, with as few reads as possible. */
+export function scan(previous: Disk, changed: Changed, earlier: EarlierLoads): Disk {
+  const { process } = previous
+  // A deployment writes its revision last, so every file that is examined after this read is at least as new.
+  const read = readRevisionFiles(process.paths)
+  const revisionFiles = sameData(read, previous.revisionFiles) ? previous.revisionFiles : read
+  const context = { previous, changed, earlier }
+  const common = { process, revisionFiles, lookup: pathLookup() }
+  if (changed === 'all' || revisionFiles !== previous.revisionFiles) {
+    const expandAgain = (file: DiskFile): DiskFile => withCurrentReferences(file, process)
+    return { ...common, ...scanAll(context, expandAgain), fragments: previous.fragments.map(expandAgain) }
+  }
+  const files = scanChanged(changed, context) ?? scanAll(context, file => file)
+  return { ...common, ...files, fragments: previous.fragments }
+}
+
+/** Reads only the changed files. Returns undefined if one of them is gone, or if other files may be affected. */
+function scanChanged(changed: ReadonlySet<string>, context: ScanContext): Files | undefined {
+  const { previous } = context
+  const { format } = previous.process
+  const roots = addNames(previous.roots, changed, previous.byPath, format)
+  if (roots === undefined) return undefined
+  const found = new Map<string, DiskFile>()
+  const read = (listed: ListedFile): DiskFile | undefined => {
+    const file = scanFile(listed, true, context)
+    if (file !== undefined) found.set(file.path, file)
+    return file
+  }
+  const files = mapReusing(listedFiles(roots), { items: listedFiles(previous.roots), results: previous.files }, read)
+  for (const file of pathsOf(changed, roots)) {
+    const known = previous.byPath.get(file)
+    if (known !== undefined) files[files.indexOf(known)] = read(known)
+  }
+  if (!files.every(file => file !== undefined)) return undefined
+  const byPath = OverlayMap.of(previous.byPath, found)
+  return { roots, files, byPath, skipped: skippedEntries(roots, previous.skipped, format) }
+}
+
+/** Lists all roots, and reads the files that are new, have another signature or are among the changed ones. */
+function scanAll(context: ScanContext, finish: (file: DiskFile) => DiskFile): Files {
+  const { previous, changed } = context
+  const { format } = previous.process
+  const listed = previous.roots.map(root => listRoot(root, format, changed === 'all'))
+  const forced = changed === 'all' ? new Set<string>() : pathsOf(changed, listed)
+  const scanned = listed.map(root => scanRoot(root, forced, context))
+  const roots = scanned.map(({ root }) => root)
+  const files = distinctFiles(scanned).map(finish)
+  const byPath = new Map(files.map(file => [file.path, file]))
+  return { roots, files, byPath, skipped: skippedEntries(roots, new Map(), format) }
 }
 
 interface ScannedRoot {
@@ -33,67 +84,43 @@ interface ScannedRoot {
   readonly files: readonly DiskFile[]
 }
 
-/** Reads and parses what has changed since `previous`, with as few reads as possible. */
-export function scan(previous: Disk, changed: Changed, earlier: EarlierLoads): Disk {
-  const { process } = previous
-  const isRequested = changed === 'all'
-  // A deployment writes its revision last, so every file that is examined after this read is at least as new.
-  const revisionFiles = readRevisionFiles(process.paths)
-  const isNewRevision = !sameData(revisionFiles, previous.revisionFiles)
-  const examinesAll = isRequested || isNewRevision
-
-  const updated = examinesAll ? undefined : addNames(previous.roots, changed, previous.files, process.format)
-  const listed = updated ?? previous.roots.map(root => listRoot(root, process.format, isRequested))
-  const isIncremental = updated !== undefined
-
-  const reported = new Set(isRequested ? [] : [...changed].flatMap(file => locate(listed, file)?.path ?? []))
-  const scanned = listed.map(root => scanRoot(root, { previous, earlier, isRequested, reported, isIncremental }))
-  const roots = scanned.map(({ root }) => root)
-
-  const expanded = (files: readonly DiskFile[]): readonly DiskFile[] =>
-    examinesAll ? files.map(file => withCurrentReferences(file, process)) : files
-  const files = new Map<string, DiskFile>()
-  for (const file of expanded(distinctFiles(scanned))) files.set(file.path, file)
-
-  return {
-    process,
-    roots,
-    files,
-    fragments: expanded(previous.fragments),
-    revisionFiles: isNewRevision ? revisionFiles : previous.revisionFiles,
-    skipped: skippedEntries(roots, isIncremental ? previous.skipped : new Map(), process.format),
-    lookup: pathLookup(),
-  }
-}
-
-function scanRoot(root: Root, context: ScanContext): ScannedRoot {
-  const { previous, isRequested } = context
+function scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext): ScannedRoot {
+  const { previous, changed } = context
   if (isFailingDirectory(root)) return withPreviousFiles(root, previous)
   const files: DiskFile[] = []
   const gone = new Set<ListedFile>()
   for (const listed of root.listing.files) {
-    const file = scanFile(listed, context)
+    const file = scanFile(listed, forced.has(listed.path), context)
     if (file !== undefined) files.push(file)
     else if (root.listing.folder) gone.add(listed)
     else files.push(missingFile(listed))
   }
   if (gone.size === 0) return { root, files }
   // The files may be gone because their directory has just disappeared.
-  const relisted = listRoot(root, previous.process.format, isRequested)
+  const relisted = listRoot(root, previous.process.format, changed === 'all')
   return isFailingDirectory(relisted) ? withPreviousFiles(relisted, previous) : { root: without(root, gone), files }
 }
 
-function scanFile(listed: ListedFile, { previous, earlier, reported, isIncremental }: ScanContext) {
-  const known = previous.files.get(listed.path)
-  const force = reported.has(listed.path)
-  if (known !== undefined && isIncremental && !force) return known
-  const hasLastGood = earlier.hasLastGood(listed.path)
-  return readFile(listed, { previous: known ?? earlier.lastRead(listed.path), force, hasLastGood }, previous.process)
+function scanFile(listed: ListedFile, force: boolean, { previous, earlier }: ScanContext): DiskFile | undefined {
+  const known = previous.byPath.get(listed.path)
+  const lastRead = known ?? earlier.lastRead(listed.path)
+  return readFile(
+    listed,
+    { previous: lastRead, force: force || known === undefined, hasLastGood: earlier.hasLastGood(listed.path) },
+    previous.process,
+  )
 }
+
+/** Returns the paths as the listings spell them. */
+const pathsOf = (changed: ReadonlySet<string>, roots: readonly Root[]): ReadonlySet<string> =>
+  new Set([...changed].flatMap(file => locate(roots, file)?.path ?? []))
+
+const listedFiles = (roots: readonly Root[]): readonly ListedFile[] =>
+  ([] as ListedFile[]).concat(...roots.map(({ listing }) => listing.files))
 
 const withPreviousFiles = (root: Root, previous: Disk): ScannedRoot => ({
   root,
-  files: root.listing.files.flatMap(file => previous.files.get(file.path) ?? []),
+  files: root.listing.files.flatMap(file => previous.byPath.get(file.path) ?? []),
 })
 
 function without(root: Root, gone: ReadonlySet<ListedFile>): Root {
@@ -107,7 +134,7 @@ function without(root: Root, gone: ReadonlySet<ListedFile>): Root {
 
 /** A file that several roots list counts at its first position. */
 function distinctFiles(scanned: readonly ScannedRoot[]): readonly DiskFile[] {
-  const all = ([] as DiskFile[]).concat(...scanned.map(({ files }) => files))
+  const all = scanned.flatMap(({ files }) => files)
   if (!mayOverlap(scanned.map(({ root }) => root))) return all
   const byResolvedPath = new Map<string, DiskFile>()
   for (const file of all) {

@@ -17,10 +17,13 @@ export function configFilesOf(
     if (typeof value === 'string' && secretFileKey.test(key)) files.add(value)
     if (typeof value === 'object' && value !== null) for (const member of Object.entries(value)) visit(...member)
   }
-  for (const { referenced, written, settings, ok } of contents) {
+  for (const { referenced, written } of contents) {
     if (referenced !== undefined) for (const file of referenced.keys()) files.add(file)
-    if (ok && settings === undefined) continue
     for (const key in written) if (!declaringKeys.has(key)) visit(key, written[key as keyof typeof written])
   }
   return { paths, format, secretFiles: [...files] }
 }
+
+/** False for a valid file that only declares entries and refers to no other file. */
+export const mayNameSecretFiles = ({ ok, settings, referenced }: ConfigContent): boolean =>
+  !ok || settings !== undefined || referenced !== undefined

@@ -12,7 +12,7 @@ export const emptyDisk = (): Disk =>
 
 /** Returns what a scan would find after an edit, without a file system. */
 export function edited(disk: Disk, edit: Edit): Disk {
-  const files = new Map(disk.files)
+  const files = new Map(disk.byPath)
   let { revisionFiles } = disk
   for (const [path, value] of Object.entries(edit)) {
     const text = typeof value === 'string' ? value : JSON.stringify(value)
@@ -21,7 +21,12 @@ export function edited(disk: Disk, edit: Edit): Disk {
     else if (value === undefined) files.delete(path)
     else files.set(path, fileOf(path, text, disk))
   }
-  return { ...disk, revisionFiles, files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))) }
+  return {
+    ...disk,
+    revisionFiles,
+    byPath: files,
+    files: [...files.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
+  }
 }
 
 function fileOf(path: string, text: string, disk: Disk): DiskFile {

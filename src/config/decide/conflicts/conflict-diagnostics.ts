@@ -8,8 +8,8 @@ import { chosenVersions, type ResolvedConflicts } from './resolve-conflicts.js'
 /** Includes all conflicts between the candidates, valid or not, so that one pass reports them all. */
 export function conflictDiagnostics(resolved: ResolvedConflicts, rules: CombineRules): readonly Diagnostic[] {
   const { choices, combined, rejections } = resolved
-  if (combined.problems.length === 0 && !choices.some(isRejected)) return []
-  const candidates = choices.map(({ candidate }) => candidate)
+  if (combined.problems.length === 0 && choices.filter(isRejected).length === 0) return []
+  const candidates = choices.items.map(({ candidate }) => candidate)
   const found = [...combined.problems, ...combine(candidates, rules).problems]
   const explained = new Set(found.map(({ contribution }) => contribution.file))
   const others = rejections.flatMap(one => ('problem' in one && !explained.has(one.path) ? one.problem : []))

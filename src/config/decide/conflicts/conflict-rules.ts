@@ -2,7 +2,7 @@ import type { ClaimKind, Combined, CombineRules } from '../../combine/combine.js
 import type { Contribution } from '../../combine/contribution.js'
 import { memoize } from '../../../lib/data/memoize.js'
 import type { SettingsState } from '../settings/settings-state.js'
-import type { Choice } from '../versions.js'
+import type { Choices } from '../versions.js'
 
 /**
  * Returns the rules for combining files under these settings. A duplicate ID belongs to the file that had it first.
@@ -11,7 +11,7 @@ import type { Choice } from '../versions.js'
 export const combineRules = (
   { running, scriptsEnabled }: SettingsState,
   before: Combined | undefined,
-  choices: readonly Choice[],
+  choices: Choices,
   partial: boolean,
 ): CombineRules => ({
   settings: running?.liveSettings,
@@ -26,8 +26,8 @@ const runningOwner =
     kind === 'check' ? checkFiles.get(id) : declared[`${kind}s`].get(id)?.origin.file
 
 /** The owner is the file whose last good version has the ID. */
-function ownerAtStart(choices: readonly Choice[]): CombineRules['owner'] {
-  const byPath = new Map(choices.map(choice => [choice.file.path, choice]))
+function ownerAtStart(choices: Choices): CombineRules['owner'] {
+  const byPath = new Map(choices.items.map(choice => [choice.file.path, choice]))
   const lastGoodIds = memoize((path: string) => idsIn(byPath.get(path)?.lastGood))
   const isUnchanged = (path: string): boolean => {
     const choice = byPath.get(path)

@@ -1,7 +1,7 @@
 import type { Combined, CombineProblem, CombineRules } from '../../combine/combine.js'
 import type { Contribution } from '../../combine/contribution.js'
 import { openReferences, serviceOf, type Reference } from '../../combine/service-references.js'
-import { fallBack, ifValid, wasRunning, wasStored, type Choice } from '../versions.js'
+import { fallBack, ifValid, wasRunning, wasStored, type Choice, type Choices } from '../versions.js'
 import { changedIdProblem, orphanedChecks } from './changed-ids.js'
 
 export interface ConflictRules extends CombineRules {
@@ -17,7 +17,7 @@ export type Rejection =
   | { readonly path: string; readonly checks: readonly Reference[] }
 
 export interface ResolvedConflicts {
-  readonly choices: readonly Choice[]
+  readonly choices: Choices
   /** What the chosen versions declare. */
   readonly combined: Combined
   readonly rejections: readonly Rejection[]
@@ -28,11 +28,7 @@ export interface ResolvedConflicts {
  * dropped, until no conflict remains. A file gets one second chance if another file's last good version has the service
  * that it lacked. Otherwise choices only move down, so this terminates.
  */
-export function resolveConflicts(
-  initial: readonly Choice[],
-  rules: ConflictRules,
-  combine: Combine,
-): ResolvedConflicts {
+export function resolveConflicts(initial: Choices, rules: ConflictRules, combine: Combine): ResolvedConflicts {
   let choices = initial
   let rejections: readonly Rejection[] = []
   const retried = new Set<string>()
@@ -54,11 +50,15 @@ export function resolveConflicts(
   }
 }
 
-export const chosenVersions = (choices: readonly Choice[]): readonly Contribution[] =>
-  choices.map(({ chosen }) => chosen).filter(chosen => chosen !== undefined)
+export const chosenVersions = (choices: Choices): readonly Contribution[] =>
+  choices.map(chosenVersion).items.filter(chosen => chosen !== undefined)
+
+const chosenVersion = ({ chosen }: Choice): Contribution | undefined => chosen
+
+const isEdit = (choice: Choice): boolean => !wasRunning(choice) && !wasStored(choice)
 
 /** Returns the rejections of the first rule that has any, since they may resolve those of the later rules. */
-function findRejections(choices: readonly Choice[], combined: Combined, rules: ConflictRules): readonly Rejection[] {
+function findRejections(choices: Choices, combined: Combined, rules: ConflictRules): readonly Rejection[] {
   const conflicts = conflictingVersions(choices, combined)
   if (conflicts.length > 0) return conflicts
   const unknownServices = rules.partial === true ? [] : editsWithUnknownServices(choices, combined, rules)
@@ -66,9 +66,9 @@ function findRejections(choices: readonly Choice[], combined: Combined, rules: C
 }
 
 /** Of two files with one ID, `rules.owner` decides. A running file is not dropped because the settings changed. */
-function conflictingVersions(choices: readonly Choice[], { problems }: Combined): readonly Rejection[] {
+function conflictingVersions(choices: Choices, { problems }: Combined): readonly Rejection[] {
   if (problems.length === 0) return []
-  const byPath = new Map(choices.map(choice => [choice.file.path, choice]))
+  const byPath = new Map(choices.items.map(choice => [choice.file.path, choice]))
   return problems.flatMap(problem => {
     const { contribution, kind, diagnostic } = problem
     const choice = byPath.get(contribution.file)
@@ -81,19 +81,18 @@ function conflictingVersions(choices: readonly Choice[], { problems }: Combined)
 }
 
 /** A running file is not dropped because a service disappeared. */
-function editsWithUnknownServices(choices: readonly Choice[], { declared }: Combined, rules: ConflictRules) {
-  const edited = choices.filter(choice => !wasRunning(choice) && !wasStored(choice))
-  return chosenVersions(edited).flatMap((version): Rejection | [] => {
-    const open = openReferences(version, declared.services)
-    const checks = open.filter(check => !rules.mayReferTo(serviceOf(check), version.file))
-    return checks.length === 0 ? [] : { path: version.file, checks }
+function editsWithUnknownServices(choices: Choices, { declared }: Combined, rules: ConflictRules) {
+  return choices.filter(isEdit).flatMap(({ file: { path }, chosen }): Rejection | [] => {
+    const open = chosen === undefined ? [] : openReferences(chosen, declared.services)
+    const checks = open.filter(check => !rules.mayReferTo(serviceOf(check), path))
+    return checks.length === 0 ? [] : { path, checks }
   })
 }
 
-function editsThatOrphanChecks(choices: readonly Choice[], { declared }: Combined): readonly Rejection[] {
+function editsThatOrphanChecks(choices: Choices, { declared }: Combined): readonly Rejection[] {
   const orphans = orphanedChecks(declared)
   if (orphans.size === 0) return []
-  return choices.flatMap(({ file, chosen, lastGood }) => {
+  return choices.items.flatMap(({ file, chosen, lastGood }) => {
     const before = ifValid(lastGood)
     if (chosen === undefined || before === undefined || before === chosen) return []
     const problem = changedIdProblem(before, chosen, orphans)

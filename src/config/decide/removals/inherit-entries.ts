@@ -33,7 +33,7 @@ export function inheritEntries(
     }),
   )
   const inChangedFiles = [...memory.files].flatMap(([path, { stored }]) =>
-    stored === undefined || stored === disk.files.get(path)?.content ? [] : entriesIn(stored),
+    stored === undefined || stored === disk.byPath.get(path)?.content ? [] : entriesIn(stored),
   )
   const { unfinished } = memory.entries
   return { declared: withEntries(noEntries, [...inChangedFiles, ...removals]), removals, unfinished }

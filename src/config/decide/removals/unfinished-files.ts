@@ -1,6 +1,6 @@
 import type { ConfigContent } from '../../read/content.js'
 import { eventAt, isRecent, pastEvent, type DeploymentEvent, type Moment } from '../deployment.js'
-import { isRejected, type Choice } from '../versions.js'
+import { isRejected, type Choice, type Choices } from '../versions.js'
 
 /** A file that is invalid or blank. Whatever the same deployment removes may have been meant to move into it. */
 export interface UnfinishedFile {
@@ -14,11 +14,10 @@ export interface UnfinishedFile {
 /** By path. */
 export type UnfinishedFiles = ReadonlyMap<string, UnfinishedFile>
 
-export function unfinishedFiles(before: UnfinishedFiles, choices: readonly Choice[], moment: Moment): UnfinishedFiles {
+export function unfinishedFiles(before: UnfinishedFiles, choices: Choices, moment: Moment): UnfinishedFiles {
   const files = new Map<string, UnfinishedFile>()
-  for (const choice of choices) {
+  for (const choice of choices.filter(mayBeUnfinished)) {
     const { path, content } = choice.file
-    if (choice.chosen?.content === content && !content.blank) continue
     const known = before.get(path)
     if (isRejected(choice)) {
       files.set(path, { event: known?.isBlank === false ? known.event : eventAt(moment), isBlank: false, content })
@@ -26,12 +25,14 @@ export function unfinishedFiles(before: UnfinishedFiles, choices: readonly Choic
       // An invalid file is blank or incomplete for a moment when it is overwritten, which does not fix it.
       files.set(path, known)
     } else if (content.blank) {
-      const wasBlank = choice.before?.stored?.text === content.text
+      const wasBlank = choice.stored?.text === content.text
       files.set(path, { event: wasBlank ? pastEvent : eventAt(moment), isBlank: true })
     }
   }
   return files
 }
+
+const mayBeUnfinished = ({ file: { content }, chosen }: Choice): boolean => chosen?.content !== content || content.blank
 
 /**
  * Returns a blank file into which agent settings may have moved, if this load finds that any are gone.

@@ -1,6 +1,6 @@
 import type { Changes } from '../changes.js'
 import { endOf, isRecent, type DeploymentEvent, type Moment } from '../deployment.js'
-import type { Choice } from '../versions.js'
+import type { Choices } from '../versions.js'
 import type { RemovalDecision } from './decide-removals.js'
 
 export interface Waiting {
@@ -15,7 +15,7 @@ export interface Waiting {
 export function waitingFiles(
   { entries, deletions, deployment }: RemovalDecision,
   { settling }: Changes,
-  choices: readonly Choice[],
+  choices: Choices,
   moment: Moment,
 ): Waiting {
   const delays: { readonly path: string; readonly endsAt: number }[] = []
@@ -27,7 +27,7 @@ export function waitingFiles(
     if (endsAt !== undefined) delays.push({ path, endsAt })
   }
   for (const [path, event] of deletions) untilDeployed(path, event)
-  for (const { file, candidate } of settling.size === 0 ? [] : choices)
+  for (const { file, candidate } of settling.size === 0 ? [] : choices.items)
     if (candidate.content !== settling.get(file.path)?.content) untilSettled(file.path)
   for (const { state, declared, event } of entries.removals) {
     if (state === 'delayed') untilDeployed(declared.origin.file, event)

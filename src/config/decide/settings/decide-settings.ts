@@ -4,7 +4,7 @@ import type { ConfigContent } from '../../read/content.js'
 import type { ResolvedSettings } from '../../resolve/index.js'
 import type { Settings } from '../../settings.js'
 import type { Diagnostic } from '../../types.js'
-import { fallBack, isRejected, type Choice } from '../versions.js'
+import { fallBack, isRejected, type Choice, type Choices } from '../versions.js'
 import { changedKeys, exposureOf, isUnusable, lacksKeys, mayHideSettings, settingsBlockedBy } from './guards.js'
 import { inheritSettings, inheritSetup } from './inherit-settings.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
@@ -24,7 +24,7 @@ export interface SettingsContext {
 interface SettingsDecision {
   readonly settings: SettingsState
   /** If the settings are invalid, the files that changed them have fallen back. */
-  readonly choices: readonly Choice[]
+  readonly choices: Choices
 }
 
 /** The settings that the chosen versions ask for. */
@@ -44,11 +44,7 @@ interface Proposal {
  * Applies agent settings all or nothing. While any are invalid or unknown, those of the last complete configuration
  * stay in force, also across a restart.
  */
-export function decideSettings(
-  before: SettingsState,
-  choices: readonly Choice[],
-  context: SettingsContext,
-): SettingsDecision {
+export function decideSettings(before: SettingsState, choices: Choices, context: SettingsContext): SettingsDecision {
   const { disk, deleted, isRestart } = context
   if (deleted.some(({ settings }) => settings !== undefined))
     return { settings: postpone(before, choices, context), choices }
@@ -62,12 +58,12 @@ export function decideSettings(
   const diagnostics = [...state.diagnostics, ...missingFileNotices(proposal.resolution, state.running, disk)]
   return {
     settings: { ...state, diagnostics, inherited: state.running === undefined ? before.inherited : undefined },
-    choices: valid === undefined ? choices.map(one => (hasNewSettings(one) ? fallBack(one) : one)) : choices,
+    choices: valid === undefined ? choices.map(withoutNewSettings) : choices,
   }
 }
 
 /** All settings wait for a deleted file that has some. Only a revocation applies at once. */
-function postpone(before: SettingsState, choices: readonly Choice[], context: SettingsContext): SettingsState {
+function postpone(before: SettingsState, choices: Choices, context: SettingsContext): SettingsState {
   const { disk, deleted, blankFile } = context
   const present = [...choices.filter(concernsSettings).map(effectiveContent), ...deleted]
   const missing = missingSetupFiles(before.setup, choices).filter(one => !deleted.some(({ file }) => file === one.file))
@@ -76,7 +72,7 @@ function postpone(before: SettingsState, choices: readonly Choice[], context: Se
   return { ...before, running, resolution, heldBy: blankFile }
 }
 
-function propose(before: SettingsState, all: readonly Choice[], { disk, blankFile }: SettingsContext): Proposal {
+function propose(before: SettingsState, all: Choices, { disk, blankFile }: SettingsContext): Proposal {
   const choices = all.filter(concernsSettings)
   const present = choices.map(effectiveContent)
   const setup = before.running === undefined ? inheritSetup(before, present, disk) : before.setup
@@ -146,6 +142,8 @@ const hasRejectedSettings = (choice: Choice): boolean =>
 const hasNewSettings = ({ chosen, candidate, lastGood }: Choice): boolean =>
   chosen === candidate && chosen !== lastGood && (chosen.content.settings ?? lastGood?.content.settings) !== undefined
 
+const withoutNewSettings = (choice: Choice): Choice => (hasNewSettings(choice) ? fallBack(choice) : choice)
+
 const hasInvalidFlags = ({ process, fragments }: Disk): boolean =>
   process.flagSettings.diagnostics.some(({ severity }) => severity === 'error')
   || fragments.some(({ content }) => !content.ok)
@@ -154,8 +152,8 @@ const enablesScripts = ({ merged: { value } }: Resolution): boolean =>
   value.enable_script_checks === true || value.enable_local_script_checks === true
 
 /** A file that returns blank, as at the start of a copy, is still missing. */
-const missingSetupFiles = ({ files }: SetupState, choices: readonly Choice[]): readonly ConfigContent[] =>
-  files.filter(({ file }) => !choices.some(({ chosen }) => chosen?.file === file && !chosen.content.blank))
+const missingSetupFiles = ({ files }: SetupState, { items }: Choices): readonly ConfigContent[] =>
+  files.filter(({ file }) => !items.some(({ chosen }) => chosen?.file === file && !chosen.content.blank))
 
 function dropsSettings({ running, inherited }: SettingsState, { merged }: Resolution, disk: Disk): boolean {
   const previous = running?.merged ?? mergeSettings({ present: inherited?.files ?? [], missing: [] }, disk)
