@@ -142,7 +142,7 @@ t.test('entries that move into an invalid file stay until it is fixed', t => {
   t.strictSame(all(held), allIds)
   t.equal(
     held.diagnostics.find(({ code }) => code === 'removal-held')?.message,
-    'the removal of 1 service, 1 check, 1 template, 1 key, 1 prepared query, 1 node, 1 watch '
+    'the removal of 1 service, 1 check, 1 template, 1 key, 1 node, 1 prepared query, 1 watch '
       + `from ${conf.path('old.json')} is held, because ${conf.path('new.json')} became invalid with the same change`,
   )
   for (const step of [conf.plan, conf.reload, conf.restart, conf.restart]) t.strictSame(all(step()), allIds)

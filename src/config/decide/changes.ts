@@ -2,18 +2,12 @@ import type { MemoList } from '../../lib/data/memo-list.js'
 import { isFragment, type Disk } from '../disk/disk.js'
 import type { DiskFile } from '../disk/read-file.js'
 import type { Computations } from './computations.js'
+import { currentFile, type CurrentFile } from './current-file.js'
 import { eventAt, isRecent, type DeploymentEvent, type Moment } from './deployment.js'
-import type { FileMemory, Memory, SettlingFile } from './memory.js'
+import type { Memory, SettlingFile } from './memory.js'
 
 /** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
-
-/** A file on the disk, with the contents that the memory has of it. An unchanged file is the memory's own object. */
-export interface CurrentFile extends FileMemory {
-  /** Whether the scan has read it again since the last load. */
-  readonly isReread?: true
-  readonly isSettling?: true
-}
 
 /** How the disk differs from the memory. */
 export interface Changes {
@@ -49,11 +43,6 @@ export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute:
   const mark = (one: CurrentFile): CurrentFile => (settling.has(one.file.path) ? { ...one, isSettling: true } : one)
   const files = compute.list((settling.size === 0 ? onDisk.items : onDisk.items.map(mark)).concat(fragments))
   return { files, saved: savedFiles, gone, deletions, renames, settling }
-}
-
-export function currentFile(file: DiskFile, known: Memory['files']): CurrentFile {
-  const before = known.get(file.path)
-  return before?.file === file ? before : { file, running: before?.running, stored: before?.stored, isReread: true }
 }
 
 const isReread = (file: CurrentFile): boolean => file.isReread === true

@@ -6,6 +6,7 @@ import { combineRules } from './conflicts/conflict-rules.js'
 import { resolveConflicts } from './conflicts/resolve-conflicts.js'
 import { momentAt } from './deployment.js'
 import type { Memory } from './memory.js'
+import type { Occasion } from './occasion.js'
 import { remember, writesBetween, type Write } from './remember.js'
 import { decideRemovals, wasJustDeclared } from './removals/decide-removals.js'
 import { inheritEntries } from './removals/inherit-entries.js'
@@ -17,20 +18,6 @@ import type { SettingsState } from './settings/settings-state.js'
 import { chooseVersion, withContributions } from './versions.js'
 
 const defaultOutputSize = 4096
-
-/**
- * Why a load happens. At a `start` and a requested `reload` the files count as complete, so nothing is delayed.
- * `known-services` means that a service without a file has appeared or disappeared.
- */
-export type Cause = 'start' | 'reload' | 'file-event' | 'timer' | 'known-services'
-
-export interface Occasion {
-  readonly cause: Cause
-  /** In monotonic ms. */
-  readonly now: number
-  /** The IDs of the services that exist without a file. Most loads do not need them. */
-  readonly knownServices: () => ReadonlySet<string>
-}
 
 export interface Decision {
   readonly memory: Memory

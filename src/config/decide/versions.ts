@@ -1,7 +1,7 @@
 import type { MemoList } from '../../lib/data/memo-list.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { ConfigContent } from '../read/content.js'
-import type { CurrentFile } from './changes.js'
+import type { CurrentFile } from './current-file.js'
 import { lastGoodOf, type FileMemory } from './memory.js'
 import { lacksKeys } from './settings/guards.js'
 

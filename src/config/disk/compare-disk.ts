@@ -28,7 +28,7 @@ export function fileDiffers(disk: Disk, file: string): boolean {
   return signature === undefined || (isConfigName(disk, name) && tryStat(found.path)?.isFile() !== false)
 }
 
-/** Lists the directories. Returns the entries that differ and are not among the files, and the roots that came or went. */
+/** Lists the directories. Returns the paths that differ and were not scanned, and the roots that came or went. */
 export function listDifferences(disk: Disk): readonly string[] {
   return disk.roots.flatMap(root => {
     const { listing } = root

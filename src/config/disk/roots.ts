@@ -80,7 +80,7 @@ function isReplaced({ path: given, listing }: Root): boolean {
 
 /** After a rename that changes only the letter case, Windows and macOS find the file under both names. */
 function differOnlyInCase(added: readonly string[], known: ReadonlyMap<string, unknown>): boolean {
-  // Where the letter case matters, a file is not found under another spelling, and thousands of names need no comparison.
+  // If no file is found under another spelling, the letter case matters, and thousands of names need no comparison.
   if (!added.some(file => tryStat(withOtherCase(file)) !== undefined)) return false
   const inLowerCase = new Set(added.map(file => file.toLowerCase()))
   return [...known.keys()].some(file => inLowerCase.has(file.toLowerCase()))

@@ -8,8 +8,8 @@ export interface Mapped<Item, Result> {
 }
 
 /**
- * Like `items.map(compute)`, but reuses the results of the items that `previous` has in the same order. It compares only
- * references, which among thousands of objects is several times faster than reading one field of each.
+ * Like `items.map(compute)`, but reuses the results of the items that `previous` has in the same order. It compares
+ * only references, which among thousands of objects is several times faster than reading one field of each.
  */
 export function mapReusing<Item, Result>(
   items: readonly Item[],

@@ -1,6 +1,7 @@
 import t from 'tap'
-import { decide, type Cause } from '../../../src/config/decide/decide.js'
+import { decide } from '../../../src/config/decide/decide.js'
 import { noMemory } from '../../../src/config/decide/memory.js'
+import type { Cause } from '../../../src/config/decide/occasion.js'
 import { decodeMemory } from '../../../src/config/decode-memory.js'
 import { edited, emptyDisk, occasion, store, type Edit } from './fake-disk.js'
 

@@ -1,4 +1,4 @@
-import type { Cause } from '../../../src/config/decide/decide.js'
+import type { Cause } from '../../../src/config/decide/occasion.js'
 import type { Write } from '../../../src/config/decide/remember.js'
 import { unscannedDisk, type Disk } from '../../../src/config/disk/disk.js'
 import { parseText, type DiskFile } from '../../../src/config/disk/read-file.js'

@@ -119,7 +119,7 @@ export class Reloader {
     this.#apply(source.load({ cause: 'known-services', now: occasion.started }), occasion)
   }
 
-  /** Reads all files, and ends all delays. Config errors go in the report; the promise rejects only on internal errors. */
+  /** Reads all files, and ends all delays. Config errors go in the report, so only an internal error rejects. */
   reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
     return this.#queue.add({ cause, changed: new Set() })
   }

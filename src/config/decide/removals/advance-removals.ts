@@ -3,24 +3,11 @@ import type { Combined } from '../../combine/combine.js'
 import type { ConfigContent } from '../../read/content.js'
 import type { DeclaredEntries, DeclaredObject, DeclaredService } from '../../types.js'
 import { declares, serviceIdOf, type Entry } from './declared-entries.js'
-import { eventAt, isRecent, type DeploymentEvent, type Moment } from '../deployment.js'
-import type { UnfinishedFile, UnfinishedFiles } from './unfinished-files.js'
+import { eventAt, isRecent, type Moment } from '../deployment.js'
+import { isRunning, type Removal, type UnfinishedFile, type UnfinishedFiles } from './entry-state.js'
 
 /** An HCL file that never settles retains the entries of at most this many versions. */
 const maxSettlingVersions = 16
-
-/** An entry that the files no longer declare, for as long as it may turn out to have moved. */
-export interface Removal extends Entry {
-  /** The content of its file that last declared it. */
-  readonly text: string
-  readonly event: DeploymentEvent
-  /**
-   * The entry runs until the state is `applied`. The state is `held` while `heldBy` lists any unfinished file,
-   * `delayed` while the removal waits for its event to end, and `settling` while its own file may be incomplete.
-   */
-  readonly state: 'settling' | 'delayed' | 'held' | 'applied'
-  readonly heldBy: readonly string[]
-}
 
 interface RemovalContext {
   /** What ran before this load. */
@@ -31,8 +18,6 @@ interface RemovalContext {
   readonly hasDeletions: boolean
   readonly moment: Moment
 }
-
-export const isRunning = ({ state }: Removal): boolean => state !== 'applied'
 
 /** Returns the state of the removals after a load, without those that are final or whose entries are back. */
 export function advanceRemovals(removals: readonly Removal[], context: RemovalContext): readonly Removal[] {

@@ -1,20 +1,12 @@
 import type { Disk } from '../../disk/disk.js'
-import type { DeclaredEntries } from '../../types.js'
 import type { Changes } from '../changes.js'
 import type { ResolvedConflicts } from '../conflicts/resolve-conflicts.js'
 import { eventAt, isRecent, nextDeployment, type Deployment, type Moment } from '../deployment.js'
 import { lastGoodOf, type Memory } from '../memory.js'
-import { advanceRemovals, isRunning, type Removal } from './advance-removals.js'
+import { advanceRemovals } from './advance-removals.js'
 import { entryKey, removedEntries, serviceIdOf, withEntries, type Entry } from './declared-entries.js'
-import { unfinishedFiles, type UnfinishedFiles } from './unfinished-files.js'
-
-/** The services, checks and other entries after a load. */
-export interface EntryState {
-  /** What runs, including the entries whose removal is delayed or held. */
-  readonly declared: DeclaredEntries
-  readonly removals: readonly Removal[]
-  readonly unfinished: UnfinishedFiles
-}
+import { isRunning, type EntryState, type Removal } from './entry-state.js'
+import { unfinishedFiles } from './unfinished-files.js'
 
 interface RemovalInput {
   readonly memory: Memory

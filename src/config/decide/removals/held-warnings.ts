@@ -1,8 +1,7 @@
 import { grouped } from '../../../lib/data/grouped.js'
 import { count } from '../../../lib/text/count.js'
 import type { DeclaredObject, Diagnostic } from '../../types.js'
-import type { Removal } from './advance-removals.js'
-import type { EntryState } from './decide-removals.js'
+import type { EntryState, Removal } from './entry-state.js'
 
 const nouns = {
   services: ['service', 'services'],

@@ -5,8 +5,7 @@ import type { DeclaredService } from '../../types.js'
 import { pastEvent } from '../deployment.js'
 import type { Memory } from '../memory.js'
 import { ifValid, type ContributionOf } from '../versions.js'
-import type { Removal } from './advance-removals.js'
-import type { EntryState } from './decide-removals.js'
+import type { EntryState, Removal } from './entry-state.js'
 import { checksIn, entryKey, noEntries, removedEntries, withEntries, type Entry } from './declared-entries.js'
 
 /**

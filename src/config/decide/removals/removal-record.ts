@@ -3,9 +3,8 @@ import { fieldsOf, tryParseJson } from '../../../lib/data/plain-data.js'
 import { isString } from '../../../lib/data/type-checks.js'
 import type { ConfigContent } from '../../read/content.js'
 import { pastEvent } from '../deployment.js'
-import type { EntryState } from './decide-removals.js'
 import { entryKey } from './declared-entries.js'
-import type { UnfinishedFiles } from './unfinished-files.js'
+import type { EntryState, UnfinishedFiles } from './entry-state.js'
 
 /** The record's key among the last good contents. Earlier releases treat it as a deleted file and remove it. */
 export const removalRecordKey = '-removals'

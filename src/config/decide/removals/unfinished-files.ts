@@ -1,18 +1,6 @@
-import type { ConfigContent } from '../../read/content.js'
-import { eventAt, isRecent, pastEvent, type DeploymentEvent, type Moment } from '../deployment.js'
+import { eventAt, isRecent, pastEvent, type Moment } from '../deployment.js'
 import { isRejected, type Choice, type Choices } from '../versions.js'
-
-/** A file that is invalid or blank. Whatever the same deployment removes may have been meant to move into it. */
-export interface UnfinishedFile {
-  /** When it became invalid or blank. */
-  readonly event: DeploymentEvent
-  /** It is blank, and has not been invalid since it was last applied. */
-  readonly isBlank: boolean
-  readonly content?: ConfigContent
-}
-
-/** By path. */
-export type UnfinishedFiles = ReadonlyMap<string, UnfinishedFile>
+import type { UnfinishedFile, UnfinishedFiles } from './entry-state.js'
 
 export function unfinishedFiles(before: UnfinishedFiles, choices: Choices, moment: Moment): UnfinishedFiles {
   const files = new Map<string, UnfinishedFile>()

@@ -5,11 +5,11 @@ import type { ResolvedSettings } from '../../resolve/index.js'
 import type { Settings } from '../../settings.js'
 import type { Diagnostic } from '../../types.js'
 import { fallBack, isRejected, type Choice, type Choices } from '../versions.js'
-import { changedKeys, exposureOf, isUnusable, lacksKeys, mayHideSettings, settingsBlockedBy } from './guards.js'
+import { changedKeys, exposureOf, hasInvalidSettings, isUnusable, lacksKeys, settingsBlockedBy } from './guards.js'
 import { inheritSettings, inheritSetup } from './inherit-settings.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
-import { mergeSettings, resolveSettings, retainedIn, type Resolution } from './resolve-settings.js'
-import type { RunningSettings, SettingsState, SetupState } from './settings-state.js'
+import { mergeSettings, resolveSettings, retainedIn } from './resolve-settings.js'
+import type { Resolution, RunningSettings, SettingsState, SetupState } from './settings-state.js'
 import { isSetupFile, retainedWarning } from './setup-files.js'
 
 export interface SettingsContext {
@@ -137,6 +137,16 @@ const effectiveContent = ({ chosen, candidate }: Choice): ConfigContent => (chos
 
 const hasRejectedSettings = (choice: Choice): boolean =>
   isRejected(choice) && (choice.candidate.content.settings ?? choice.chosen?.content.settings) !== undefined
+
+/** Whether an invalid file may hold settings that cannot be read from it. */
+function mayHideSettings({ candidate, chosen }: Choice): boolean {
+  if (chosen === candidate) return false
+  const { content } = candidate
+  if (content.parsed) return hasInvalidSettings(content)
+  // The file cannot be parsed. Its last good version, if there is one, can stand in for it, unless the new text appears
+  // to contain a security setting.
+  return chosen === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(content.text)
+}
 
 /** Whether a file's candidate is chosen, has not run yet, and adds, changes or removes settings. */
 const hasNewSettings = ({ chosen, candidate, lastGood }: Choice): boolean =>

@@ -3,26 +3,15 @@ import { fieldsOf, isObject } from '../../../lib/data/plain-data.js'
 import type { ConfigContent } from '../../read/content.js'
 import { declaringKeys } from '../../read/keys.js'
 import type { Diagnostic } from '../../types.js'
-import type { Choice } from '../versions.js'
 
 /** Merged settings as they are written, by top-level key. */
 type RawSettings = Readonly<Record<string, unknown>>
 
 /** Whether a file has an error outside its declarations. */
-const hasInvalidSettings = ({ invalidParts }: ConfigContent): boolean =>
+export const hasInvalidSettings = ({ invalidParts }: ConfigContent): boolean =>
   [...invalidParts].some(part => !declaringKeys.has(part.replace(/\/.*/, '')))
 
 export const isUnusable = (content: ConfigContent): boolean => !content.parsed || hasInvalidSettings(content)
-
-/** Whether an invalid file may hold settings that cannot be read from it. */
-export function mayHideSettings({ candidate, chosen }: Choice): boolean {
-  if (chosen === candidate) return false
-  const { content } = candidate
-  if (content.parsed) return hasInvalidSettings(content)
-  // The file cannot be parsed. Its last good version, if there is one, can stand in for it, unless the new text appears
-  // to contain a security setting.
-  return chosen === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(content.text)
-}
 
 /** Returns the top-level keys whose values differ. */
 export const changedKeys = (before: RawSettings, after: RawSettings): readonly string[] =>

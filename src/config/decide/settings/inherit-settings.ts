@@ -7,8 +7,8 @@ import { SettingsReader } from '../../resolve/settings-reader.js'
 import type { Diagnostic } from '../../types.js'
 import { isRejected, type Choice } from '../versions.js'
 import { changedKeys, exposureOf, isUnusable, securityOf, unsafeToStart } from './guards.js'
-import { mergeSettings, resolveOn, type Resolution } from './resolve-settings.js'
-import type { InheritedSettings, RunningSettings, SettingsState, SetupState } from './settings-state.js'
+import { mergeSettings, resolveOn } from './resolve-settings.js'
+import type { InheritedSettings, Resolution, RunningSettings, SettingsState, SetupState } from './settings-state.js'
 import { isInitFile, isSetupFile } from './setup-files.js'
 
 /** Finds out whether `muster init` or `muster join` has set up this machine, and which setup files it had. */

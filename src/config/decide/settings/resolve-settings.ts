@@ -5,27 +5,12 @@ import type { ConfigContent } from '../../read/content.js'
 import { devSettings } from '../../read/flag-settings.js'
 import { resolve, type ResolvedSettings } from '../../resolve/index.js'
 import { untilRestart } from '../../until-restart.js'
-import type { SettingsState } from './settings-state.js'
+import type { Resolution, SettingsFiles, SettingsState } from './settings-state.js'
 import { retainedSettings, type RetainedSettings } from './setup-files.js'
 
-/** The contents that settings are made from, besides the flags. */
-export interface SettingsFiles {
-  /** In merge order, including the values of `-hcl`. */
-  readonly present: readonly ConfigContent[]
-  /** The setup files that are gone. Their settings apply where nothing else states a value. */
-  readonly missing: readonly ConfigContent[]
-}
-
-export interface Resolution extends SettingsFiles {
-  readonly merged: Merged
-  readonly resolved: ResolvedSettings
-  /** Resolved without the changes that need a restart. */
-  readonly live: ResolvedSettings
-}
-
 /**
- * Merges and resolves settings. While their files are the same, the previous result stays, so that the edit of a service
- * does not pick up a new address of the machine.
+ * Merges and resolves settings. While their files are the same, the previous result stays, so that the edit of a
+ * service does not pick up a new address of the machine.
  */
 export function resolveSettings(files: SettingsFiles, before: SettingsState, disk: Disk): Resolution {
   const present = files.present.filter(({ settings }) => settings !== undefined)

@@ -1,9 +1,9 @@
 import type { Merged } from '../../combine/merge.js'
 import type { ConfigContent } from '../../read/content.js'
+import type { ResolvedSettings } from '../../resolve/index.js'
 import type { Settings } from '../../settings.js'
 import type { Declared, Diagnostic } from '../../types.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
-import type { Resolution } from './resolve-settings.js'
 
 /** The agent settings after a load. */
 export interface SettingsState {
@@ -33,6 +33,21 @@ export interface RunningSettings {
   readonly merged: Merged
   /** The written settings that the agent started with. */
   readonly atStart: Merged['value']
+}
+
+/** The contents that settings are made from, besides the flags. */
+export interface SettingsFiles {
+  /** In merge order, including the values of `-hcl`. */
+  readonly present: readonly ConfigContent[]
+  /** The setup files that are gone. Their settings apply where nothing else states a value. */
+  readonly missing: readonly ConfigContent[]
+}
+
+export interface Resolution extends SettingsFiles {
+  readonly merged: Merged
+  readonly resolved: ResolvedSettings
+  /** Resolved without the changes that need a restart. */
+  readonly live: ResolvedSettings
 }
 
 export interface SetupState {

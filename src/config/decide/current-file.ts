@@ -1,0 +1,14 @@
+import type { DiskFile } from '../disk/read-file.js'
+import type { FileMemory, Memory } from './memory.js'
+
+/** A file on the disk, with the contents that the memory has of it. An unchanged file is the memory's own object. */
+export interface CurrentFile extends FileMemory {
+  /** Whether the scan has read it again since the last load. */
+  readonly isReread?: true
+  readonly isSettling?: true
+}
+
+export function currentFile(file: DiskFile, known: Memory['files']): CurrentFile {
+  const before = known.get(file.path)
+  return before?.file === file ? before : { file, running: before?.running, stored: before?.stored, isReread: true }
+}
