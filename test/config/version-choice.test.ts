@@ -16,7 +16,7 @@ const outcome = ({ files, diagnostics, settings, settingsRejected, declared }: C
   secretFiles: declared.configFiles.secretFiles,
 })
 
-t.test('a load with cached results equals one without them', t => {
+t.test('a plan predicts the result of a reload', t => {
   const conf = openConf(t, { 'port.txt': '80' }, ['-dev'], { expandFrom: {} })
   const content = fc.constantFrom<unknown>(
     '',
@@ -42,7 +42,6 @@ t.test('a load with cached results equals one without them', t => {
         conf.write(name, value ?? '')
         if (value === undefined) conf.remove(name)
       }
-      // A preview starts without cached results.
       const expected = outcome(conf.source.plan(0))
       assert.deepEqual(outcome(conf.load()), expected)
     }),
@@ -54,6 +53,7 @@ t.test('a load with cached results equals one without them', t => {
 
 t.test('a new file reuses the results of the files around it', t => {
   const conf = openConf(t, { 'a.json': service('a'), 'c.json': service('c') })
+  conf.load()
   const [a, c] = conf.load().files
   const { files } = conf.change({ 'b.json': service('b') })
   t.equal(files[0], a)

@@ -69,7 +69,9 @@ export class CatalogRules {
 
   #isUntouched(id: string): boolean {
     const isRequested = this.#unsynced.slice(1).some(({ request }) => request !== undefined)
-    return !isRequested && new Set(this.#unsynced.map(state => unitOf(state, id))).size === 1
+    // A check that moves from the service to the node reaches the catalog only with its first result.
+    const mayBeWithheld = this.#unsynced.some(state => checksOf(state, '').some(check => isUnproven(check, state)))
+    return !isRequested && !mayBeWithheld && new Set(this.#unsynced.map(state => unitOf(state, id))).size === 1
   }
 
   /** While another check has no result, the catalog retains the previous version of an edited check. */
