@@ -121,6 +121,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       random: deps.random,
       aliases,
       concurrency: checkConcurrency,
+      isLeaving: id => reloader.load.leavingChecks.has(id),
       secrets: deps.initial.load.secrets,
       reports: {
         report,

@@ -74,7 +74,7 @@ interface PolledChecksDeps extends Pick<
   RunnerDependencies,
   'clock' | 'random' | 'tls' | 'proxies' | 'concurrency' | 'secrets'
 > {
-  /** Whether the agent itself is to blame for the failure that a check has just had. */
+  /** Whether the failure that a check has just had is no evidence about its target. */
   readonly ignoresFailure?: (checkId: string) => boolean
 }
 

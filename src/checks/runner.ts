@@ -1,4 +1,4 @@
-import { checkKinds, type KindName } from './schema/index.js'
+import { checkKinds, startsProgram, type KindName } from './schema/index.js'
 import type { CheckStatus } from '../model/catalog/health.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
 import { sameData } from '../lib/data/plain-data.js'
@@ -41,7 +41,12 @@ class Runner implements CheckRunner {
     this.#reports = deps.reports
     this.#secrets = deps.secrets ?? noSecrets
     this.#shortage = new DescriptorShortage(deps)
-    const ignoresFailure = (checkId: string): boolean => this.#shortage.shouldIgnore(checkId)
+    const isLeavingScript = (checkId: string): boolean => {
+      const definition = this.#definitions.get(checkId)
+      return definition !== undefined && startsProgram(definition.kind.type) && deps.isLeaving?.(checkId) === true
+    }
+    const ignoresFailure = (checkId: string): boolean =>
+      isLeavingScript(checkId) || this.#shortage.shouldIgnore(checkId)
     this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report, deps.runCheck)
     this.#ttl = new TtlChecks(deps.clock, report, ignoresFailure)
     this.#alias = new AliasChecks(deps.clock, deps.aliases, report)

@@ -22,6 +22,8 @@ export interface ConfigLoad {
   readonly diagnostics: readonly Diagnostic[]
   /** The files whose deletion, or whose removal of an entry or a setting, is delayed. */
   readonly waiting: readonly string[]
+  /** The IDs of the checks whose removal is delayed. A held removal may last for days, and does not count. */
+  readonly leavingChecks: ReadonlySet<string>
   /** When the first of those delays ends, in monotonic ms. The caller must load again then. */
   readonly wakeAt: number | undefined
   /** The existing files whose signature or content differs from what the previous load had read. */

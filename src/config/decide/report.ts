@@ -14,6 +14,7 @@ import { reportFiles } from './file-reports.js'
 import type { Memory } from './memory.js'
 import type { Occasion } from './occasion.js'
 import type { Outcome } from './remember.js'
+import type { Removal } from './removals/entry-state.js'
 import { heldRemovalWarnings } from './removals/held-warnings.js'
 import { isRejected, type Choice, type Choices, type ContributionOf } from './versions.js'
 
@@ -73,6 +74,7 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
     removedOrigins: new Set(removals.entries.removals.map(({ declared }) => declared.origin)),
     undeclaredServices,
     waiting: waiting.paths,
+    leavingChecks: new Set(removals.entries.removals.filter(isLeavingCheck).map(({ id }) => id)),
     wakeAt: waiting.wakeAt,
     settingOrigin: originsOf(running?.merged),
   }
@@ -93,6 +95,9 @@ function reportEntries({ conflicts, removals }: Outcome, { memory, occasion, rul
   const undeclaredServices = new Map(unresolved.map(serviceOf).map(id => [id, knownServices().has(id)]))
   return { diagnostics, undeclaredServices }
 }
+
+const isLeavingCheck = ({ list, state }: Removal): boolean =>
+  list === 'checks' && (state === 'delayed' || state === 'settling')
 
 /** The newest content, and the running one if that differs. */
 const contentsOf = ({ file: { content }, chosen }: Choice): readonly ConfigContent[] =>

@@ -19,6 +19,7 @@ export interface Removal extends Entry {
   /**
    * The entry runs until the state is `applied`. The state is `held` while `heldBy` lists any unfinished file,
    * `delayed` while the removal waits for its event to end, and `settling` while its own file may be incomplete.
+   * A new removal without a delay starts as `settling`, and is applied in the same load if its file is complete.
    */
   readonly state: 'settling' | 'delayed' | 'held' | 'applied'
   readonly heldBy: readonly string[]

@@ -148,7 +148,7 @@ function mayHideSettings({ candidate, chosen }: Choice): boolean {
   return chosen === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(content.text)
 }
 
-/** Whether a file's candidate is chosen, has not run yet, and adds, changes or removes settings. */
+/** Whether a file's candidate is chosen, and has not run yet, while it or the last good version has settings. */
 const hasNewSettings = ({ chosen, candidate, lastGood }: Choice): boolean =>
   chosen === candidate && chosen !== lastGood && (chosen.content.settings ?? lastGood?.content.settings) !== undefined
 
