@@ -84,7 +84,7 @@ void t.test('an alias on a client agent follows another node with the token that
   t.strictSame([await register('s2'), await register('s1')], [403, 200], 'whatever the agent has cached')
   await waitForCheck(client, 'own', /^critical: the node "s1" has no service with the ID "db1" that the token/)
   await asOperator(server, 'acl token delete', `-id=${id}`)
-  await waitForCheck(client, 'own', /^critical: .* the token of the check was deleted/)
+  await waitForCheck(client, 'own', /^critical: .* the token of the check is mistyped, was deleted/)
 })
 
 void t.test('an alias retains its status while the agent has no data, and a new alias does not pass', async t => {
