@@ -64,7 +64,9 @@ function delayedDeletions(memory: Memory, gone: readonly string[], saved: readon
   const deletions = new Map<string, DeploymentEvent>()
   const renames: Rename[] = []
   if (!moment.mayDelay) return { deletions, renames }
-  const valid = saved.filter(({ content }) => content.ok && !content.blank)
+  // A file that replaces one with settings may have to wait as a whole, so its previous name must run until then.
+  const hadSettings = (path: string): boolean => memory.files.get(path)?.running?.settings !== undefined
+  const valid = saved.filter(({ path, content }) => content.ok && !content.blank && !hadSettings(path))
   const savedByHash = new Map(valid.map(({ hash, path }) => [hash, path]))
   for (const path of gone) {
     const event = memory.deletions.get(path) ?? eventAt(moment)
