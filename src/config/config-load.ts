@@ -24,7 +24,7 @@ export interface ConfigLoad {
   readonly waiting: readonly string[]
   /** The IDs of the checks whose removal is delayed. A held removal may last for days, and does not count. */
   readonly leavingChecks: ReadonlySet<string>
-  /** When the first of those delays ends, in monotonic ms. The caller must load again then. */
+  /** When the first delay of the `waiting` files ends, in monotonic ms. The caller must load again then. */
   readonly wakeAt: number | undefined
   /** The existing files whose signature or content differs from what the previous load had read. */
   readonly savedFiles: ReadonlySet<string>

@@ -6,7 +6,7 @@ import { combine } from './combine/combine.js'
 import { readContent, type ConfigContent } from './read/content.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { contributionOf } from './combine/contribution.js'
-import { entriesOf } from './complete/entries.js'
+import { defaultOutputSize, entriesOf } from './complete/entries.js'
 import { keyFileFindings, keySourcePaths } from './key-file-findings.js'
 import { merge } from './combine/merge.js'
 import { openReferences, referenceDiagnostics } from './combine/service-references.js'
@@ -15,6 +15,7 @@ import type { Settings } from './settings.js'
 import type { ConfigLoad } from './config-load.js'
 import { decide } from './decide/decide.js'
 import { noMemory } from './decide/memory.js'
+import { enablesScripts } from './decide/settings/guards.js'
 import { unscannedDisk } from './disk/disk.js'
 import { scan } from './disk/scan.js'
 import type { ConfigInput } from './source-input.js'
@@ -38,7 +39,7 @@ export interface Validation {
 }
 
 /** `validate` runs no checks, so it uses the default output limit. */
-const limits = { checkOutputMaxSize: 4096 }
+const limits = { checkOutputMaxSize: defaultOutputSize }
 
 export interface ConfigLoadOptions extends Pick<ConfigInput, 'format' | 'expandFrom' | 'interfaces'> {
   /** Accept script checks regardless of the settings. */
@@ -125,10 +126,9 @@ export function validateText(
     interfaces: undefined,
     kindOf: () => 'nothing',
   })
-  const scriptsAllowed = merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
   const contribution = contributionOf(name, content, entries)
   const { problems, declared } = combine([contribution], {
-    scriptsAllowed: settings?.enableLocalScriptChecks ?? scriptsAllowed,
+    scriptsAllowed: settings?.enableLocalScriptChecks ?? enablesScripts(merged.value),
     settings,
     partial: true,
     owner: () => undefined,

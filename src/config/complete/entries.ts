@@ -24,6 +24,9 @@ import { completeTemplate } from './complete-template.js'
 import { completeObject } from './objects/complete-object.js'
 import { validateWatch } from './validate-watch.js'
 
+/** The default of `check_output_max_size`. */
+export const defaultOutputSize = 4096
+
 export interface EntryLimits {
   readonly checkOutputMaxSize: number
 }

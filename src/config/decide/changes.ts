@@ -17,6 +17,8 @@ export interface Changes {
   readonly saved: readonly DiskFile[]
   /** The paths in the memory that the disk lacks. */
   readonly gone: readonly string[]
+  /** Those of them that the last load had not yet seen as deleted. */
+  readonly deleted: readonly string[]
   /** The deletions that do not take effect yet, by path. */
   readonly deletions: ReadonlyMap<string, DeploymentEvent>
   /** The deleted files whose running content has appeared under another name. They are not among the `deletions`. */
@@ -38,11 +40,12 @@ export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute:
   const saved = reread.filter(({ file }) => isSaved(file, memory))
   const savedFiles = saved.map(({ file }) => file)
   const gone = gonePaths(memory, disk, reread)
+  const deleted = gone.filter(path => !memory.deletions.has(path))
   const { deletions, renames } = delayedDeletions(memory, gone, savedFiles, moment)
   const settling = settlingFiles(memory, saved, moment)
   const mark = (one: CurrentFile): CurrentFile => (settling.has(one.file.path) ? { ...one, isSettling: true } : one)
   const files = compute.list((settling.size === 0 ? onDisk.items : onDisk.items.map(mark)).concat(fragments))
-  return { files, saved: savedFiles, gone, deletions, renames, settling }
+  return { files, saved: savedFiles, gone, deleted, deletions, renames, settling }
 }
 
 const isReread = (file: CurrentFile): boolean => file.isReread === true

@@ -1,3 +1,4 @@
+import { defaultOutputSize } from '../complete/entries.js'
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
 import { findChanges } from './changes.js'
@@ -16,8 +17,6 @@ import { reportLoad } from './report.js'
 import { decideSettings } from './settings/decide-settings.js'
 import type { SettingsState } from './settings/settings-state.js'
 import { chooseVersion, withContributions } from './versions.js'
-
-const defaultOutputSize = 4096
 
 export interface Decision {
   readonly memory: Memory

@@ -49,7 +49,7 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
   const { unsettled } = waiting
   const { files, diagnostics } = reportFiles(choices, others, { disk, unsettled, contributionOf })
 
-  const hasChanges = changes.saved.length > 0 || changes.gone.some(path => !memory.deletions.has(path))
+  const hasChanges = changes.saved.length > 0 || changes.deleted.length > 0
   return {
     settings: running?.settings,
     liveSettings: running?.liveSettings,

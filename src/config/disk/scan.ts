@@ -104,6 +104,7 @@ function scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext)
 function scanFile(listed: ListedFile, force: boolean, { previous, earlier }: ScanContext): DiskFile | undefined {
   const known = previous.byPath.get(listed.path)
   const lastRead = known ?? earlier.lastRead(listed.path)
+  // A file that returns is always read, so that it is a new object and counts as saved.
   return readFile(
     listed,
     { previous: lastRead, force: force || known === undefined, hasLastGood: earlier.hasLastGood(listed.path) },

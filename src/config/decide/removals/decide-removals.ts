@@ -29,7 +29,7 @@ export interface RemovalDecision {
  * - If a deployment leaves a file invalid or blank, whatever the deployment removed runs until that file is fixed.
  */
 export function decideRemovals(before: EntryState, input: RemovalInput): RemovalDecision {
-  const { memory, changes, conflicts, moment } = input
+  const { changes, conflicts, moment } = input
   const { choices, combined } = conflicts
   const existing = unfinishedFiles(before.unfinished, choices, moment)
   // A renamed file counts as deleted only if it is rejected under its new name.
@@ -50,7 +50,7 @@ export function decideRemovals(before: EntryState, input: RemovalInput): Removal
   const events = [...added, ...removals, ...existing.values()].map(({ event }) => event)
   const deployment = nextDeployment(moment, {
     saved: changes.saved.map(({ path }) => path),
-    deleted: changes.gone.filter(path => !memory.deletions.has(path)),
+    deleted: changes.deleted,
     hasNewEvents: events.some(event => event.at === moment.now && isRecent(event, moment)),
   })
   const declared = withEntries(combined.declared, removals.filter(isRunning))

@@ -5,7 +5,15 @@ import type { ResolvedSettings } from '../../resolve/index.js'
 import type { Settings } from '../../settings.js'
 import type { Diagnostic } from '../../types.js'
 import { fallBack, isRejected, type Choice, type Choices } from '../versions.js'
-import { changedKeys, exposureOf, hasInvalidSettings, isUnusable, lacksKeys, settingsBlockedBy } from './guards.js'
+import {
+  changedKeys,
+  enablesScripts,
+  exposureOf,
+  hasInvalidSettings,
+  isUnusable,
+  lacksKeys,
+  settingsBlockedBy,
+} from './guards.js'
 import { inheritSettings, inheritSetup } from './inherit-settings.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
 import { mergeSettings, resolveSettings, retainedIn } from './resolve-settings.js'
@@ -100,7 +108,7 @@ function accept(before: SettingsState, proposal: Proposal, settings: Settings, d
     },
     isRejected: false,
     heldBy: undefined,
-    scriptsEnabled: enablesScripts(resolution),
+    scriptsEnabled: enablesScripts(resolution.merged.value),
     diagnostics: resolved.diagnostics,
     setup: { command, files: [...missing, ...present].filter(({ file }) => isSetupFile(file, command)) },
     resolution,
@@ -121,7 +129,7 @@ function reject(before: SettingsState, proposal: Proposal, disk: Disk): Settings
     running,
     isRejected: valid === undefined || blocked.length > 0,
     heldBy,
-    scriptsEnabled: enablesScripts(resolution),
+    scriptsEnabled: enablesScripts(resolution.merged.value),
     diagnostics: [...resolution.resolved.diagnostics, ...errors, ...notices],
     setup,
     // At a start, the resolution has assumed that the agent starts with the newest files.
@@ -157,9 +165,6 @@ const withoutNewSettings = (choice: Choice): Choice => (hasNewSettings(choice) ?
 const hasInvalidFlags = ({ process, fragments }: Disk): boolean =>
   process.flagSettings.diagnostics.some(({ severity }) => severity === 'error')
   || fragments.some(({ content }) => !content.ok)
-
-const enablesScripts = ({ merged: { value } }: Resolution): boolean =>
-  value.enable_script_checks === true || value.enable_local_script_checks === true
 
 /** A file that returns blank, as at the start of a copy, is still missing. */
 const missingSetupFiles = ({ files }: SetupState, { items }: Choices): readonly ConfigContent[] =>

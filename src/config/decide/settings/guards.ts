@@ -24,6 +24,9 @@ export const lacksKeys = (current: RawSettings = {}, before: RawSettings = {}): 
     return other === undefined || (isObject(value) && isObject(other) && lacksKeys(other, value))
   })
 
+export const enablesScripts = (written: RawSettings): boolean =>
+  written.enable_script_checks === true || written.enable_local_script_checks === true
+
 const securityKey =
   /^(acl|enable_acl|encrypt|auto_encrypt|join_token_file|tls|verify_|server_name|(ca|cert|key)_(file|path))/
 
