@@ -158,12 +158,11 @@ function startReason(isEdited: boolean, resume: ResumedState | undefined): Start
   return resume === undefined ? 'new' : 'restored'
 }
 
-/** Whether two definitions run the same way. Name, notes, token and similar fields may differ. */
+/** Whether two definitions run the same way. Name, notes, token, output size and similar fields may differ. */
 function hasSameRunOptions(a: CheckDefinition, b: CheckDefinition): boolean {
   return (
     a === b
     || (a.serviceId === b.serviceId
-      && a.outputMaxSize === b.outputMaxSize
       && a.successBeforePassing === b.successBeforePassing
       && a.failuresBeforeWarning === b.failuresBeforeWarning
       && a.failuresBeforeCritical === b.failuresBeforeCritical
