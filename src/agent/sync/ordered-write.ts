@@ -103,9 +103,12 @@ class OrderedWrite {
     }
     const written = new Set(services.map(({ id }) => id))
     const blocked = checks.filter(check => published.movesFrom(check) !== undefined)
+    // A service with a blocked check cannot be written, and neither can its new checks.
+    const unwritable = new Set(blocked.map(({ serviceId }) => serviceId).filter(id => written.has(id)))
+    const omitted = checks.filter(one => unwritable.has(one.serviceId) && published.get(one.id)?.status === undefined)
     // Without its critical check, the catalog would go on serving a service.
     const failing = new Set(
-      blocked.flatMap(one => (one.status === 'critical' && one.serviceId !== '' ? one.serviceId : [])),
+      [...blocked, ...omitted].flatMap(one => (one.status === 'critical' && one.serviceId !== '' ? one.serviceId : [])),
     )
     await this.#send({ services: [], checks: [] }, { services: [...failing], checks: [] })
     for (const { id, serviceId } of blocked) {
