@@ -43,7 +43,8 @@ const sources: Readonly<Record<string, string>> = {
   'Problems in the report of an agent': 'fleet/report maxReportedProblems',
   'Characters of a revision': 'model/revision maxRevisionLength',
   'Config directories whose revision an agent reports': 'fleet/deployment-report maxDeploymentEntries',
-  'Services whose unproven checks an agent reports': 'fleet/deployment-report maxDeploymentEntries',
+  'Services whose suspect checks an agent reports, and likewise for unverified checks':
+    'fleet/deployment-report maxDeploymentEntries',
   'New revisions that wait for the change log during an outage': 'cluster/client/heartbeats maxNewRevisions',
   'Patterns in `-node`': 'http/request/status-query maxPatterns',
   'Characters of a pattern in `-node`': 'http/request/status-query maxPatternLength',

@@ -1,4 +1,3 @@
-import type { UnsuccessfulCheck } from '../checks/index.js'
 import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
@@ -27,12 +26,14 @@ import type {
   SyncDenial,
 } from './api.js'
 import { isAdvisory } from './api.js'
+import { observeChecks, rerunChecks } from './checks/observed-checks.js'
 import type { ReapedService } from './registrations.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { ReloadScope } from './sources/files/reload.js'
 import type { SourceStatus } from './sources/source.js'
 import { allChecks, isSingleServer } from '../config/index.js'
 import type { Cause } from '../model/changes.js'
+import type { ObservedCheck } from '../model/observed-check.js'
 
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
 const maxSyncWaitMs = 1000
@@ -111,8 +112,12 @@ export class Agent implements AgentApi {
   checkHistory(checkId: string): readonly StatusChange[] {
     return this.#components.history.of(checkId)
   }
-  unsuccessfulChecks(): readonly UnsuccessfulCheck[] {
-    return this.#components.runner.unsuccessful()
+  /** Undefined while the checks do not run, before the start and after the stop. */
+  observeChecks(): readonly ObservedCheck[] | undefined {
+    return this.#phase === 'starting' || this.#phase === 'closed' ? undefined : observeChecks(this.#components)
+  }
+  rerunChecks(): void {
+    rerunChecks(this.#components)
   }
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)

@@ -8,7 +8,6 @@ import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { reloadSystemCas } from '../lib/tls/index.js'
-import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
 import { retainName } from './acl/retain-name.js'
 import { maskOwnKeys } from './mask-own-keys.js'
@@ -32,7 +31,9 @@ import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
 import { DeploymentTracker } from './deployment/deployment-tracker.js'
+import { Verification } from './deployment/verification.js'
 import { DeclaredTemplates } from './declared-templates.js'
+import { DeclaredWatches } from './declared-watches.js'
 import { withAgentToken } from './local-api.js'
 import type { MoveFailures } from './roles/move-failures.js'
 import { PreviousStore } from './roles/previous-store.js'
@@ -253,8 +254,19 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
   problems.add(...agentProblems({ ...options, ...deps, role, dns, http, templates, agent, certificates, runners }))
-  const store = persistence.revisions
-  const deployment = new DeploymentTracker({ ...deps, agent, role, templates, store, log: log.child('config') })
+  const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
+  problems.add(() => watches.problems())
+  const deployment = new DeploymentTracker({
+    agent,
+    role,
+    templates,
+    verification: new Verification({ agent, watches, externalChecks: role.externalChecks, persistence, clock }),
+    problems,
+    store: persistence.revisions,
+    clock,
+    metrics,
+    log: log.child('config'),
+  })
   problems.deploymentReport = () => deployment.report()
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
@@ -314,10 +326,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   await startAgent(agent, role, log.child('agent'))
 
   // Watches and templates start last, because they use the HTTP API.
-  const watches = new Watches({ source: http, log: log.child('watch'), clock, secrets: agent.expansion.secrets })
   closers.add('watches', () => watches.close())
   if (remoteExec !== undefined) closers.add('jobs of other agents', () => remoteExec.close())
-  runDeclaredWatches(agent, watches, log.child('watch'))
+  watches.start()
   closers.add('templates', () => templates.close())
   templates.start()
   closers.add('requests forwarded by agents', () => rpc.server.drain())
@@ -345,22 +356,4 @@ async function startAgent(agent: Agent, role: AgentRole, log: Logger): Promise<v
   agent.start().catch((error: unknown) => {
     log.error('failed to sync local state to the catalog', { error: errorMessage(error) })
   })
-}
-
-/** Runs the declared watches and updates them on each reload. An invalid watch is logged and skipped. */
-function runDeclaredWatches(agent: Agent, watches: Watches, log: Logger): void {
-  const update = (): void => {
-    watches.update(
-      agent.declared.watches.flatMap(declared => {
-        try {
-          return [watchPlan(declared)]
-        } catch (error) {
-          log.error('failed to start a watch', { error: errorMessage(error) })
-          return []
-        }
-      }),
-    )
-  }
-  agent.onReload(update)
-  update()
 }

@@ -67,6 +67,10 @@ export class DeclaredTemplates {
     return this.#templates?.isPending ?? this.#deps.agent.declared.templates.size > 0
   }
 
+  get lagMs(): number | undefined {
+    return this.#templates?.lagMs
+  }
+
   statuses(): ReturnType<Templates['statuses']> {
     return this.#templates?.statuses() ?? []
   }

@@ -5,13 +5,14 @@ import { errorMessage } from '../lib/errors.js'
 import type { CheckDefinition } from './schema/index.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
 import { noSecrets } from '../lib/text/secret-values.js'
+import { RunRecord, type Runs } from '../model/run-record.js'
 import { containerConcurrency, containerExtraOutputBytes } from './container-limits.js'
 import { RunQueue, type Queued } from './run-queue.js'
 import { runPolledCheck } from './runners.js'
 import { redefine } from './redefine.js'
 import { Schedule } from './schedule.js'
 import { applyThresholds, initialCounts, type ResultCounts } from './thresholds.js'
-import type { CheckResult, RunnerDependencies, UnsuccessfulCheck } from './types.js'
+import type { CheckResult, RunnerDependencies } from './types.js'
 
 /** A check without a known status first runs within this many milliseconds... */
 const firstRunWindowMs = 200
@@ -37,6 +38,16 @@ function alignedTime(at: number, interval: number): number {
   return step < 2 ? at : Math.round(at / step) * step
 }
 
+/** Reruns are spread over a window that grows with each check, more so if it starts a program. In milliseconds. */
+const rerunWindow = { min: 2000, perNetworkCheck: 2, perProgram: 10, max: 20_000 }
+
+function rerunWindowMs(checks: readonly PolledCheck[]): number {
+  const { min, perNetworkCheck, perProgram, max } = rerunWindow
+  const programs = checks.filter(({ options }) => startsProgram(options.type)).length
+  const needed = programs * perProgram + (checks.length - programs) * perNetworkCheck
+  return Math.min(Math.max(min, needed), max)
+}
+
 /** Decides how soon a check first runs. */
 export type StartReason = 'new' | 'restored' | 'urgent'
 
@@ -47,9 +58,9 @@ class PolledCheck implements Queued {
   definition: CheckDefinition
   readonly options: PolledOptions
   counts: ResultCounts = initialCounts
-  changedAt = -Infinity
-  hasRun = false
-  hasPassed = false
+  readonly runs = new RunRecord()
+  /** Whether the run in progress began before a rerun was requested. */
+  mustRepeat = false
   wasDue = false
   lastRun: Queued['lastRun'] = 'none'
   tookMs = 0
@@ -116,7 +127,6 @@ export class PolledChecks {
   start(definition: CheckDefinition, options: PolledOptions, reason: StartReason, counts = initialCounts): void {
     const check = new PolledCheck(definition, options)
     check.counts = counts
-    if (reason !== 'restored') check.changedAt = this.#deps.clock.monotonic()
     this.#checks.set(definition.id, check)
     this.#schedule.set(check, this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, reason))
     this.#awaitingFirstRun++
@@ -149,11 +159,20 @@ export class PolledChecks {
     return delays
   }
 
-  unsuccessful(): readonly UnsuccessfulCheck[] {
-    const checks: UnsuccessfulCheck[] = []
-    for (const { definition, changedAt, hasRun, hasPassed, counts } of this.#checks.values())
-      if (!hasRun || counts.failures > 0) checks.push({ id: definition.id, changedAt, hasRun, hasPassed })
-    return checks
+  runsOf(id: string): Runs | undefined {
+    return this.#checks.get(id)?.runs
+  }
+
+  rerun(isSelected: (checkId: string) => boolean): void {
+    const { clock, random } = this.#deps
+    const checks = [...this.#checks.values()].filter(({ definition }) => isSelected(definition.id))
+    const now = clock.monotonic()
+    const windowMs = rerunWindowMs(checks)
+    for (const check of checks) {
+      const isScheduled = check.heapIndex >= 0 && check.waitingSince === undefined
+      if (check.run !== undefined) check.mustRepeat = true
+      else if (isScheduled && check.due > now + windowMs) this.#schedule.set(check, now + random() * windowMs)
+    }
   }
 
   /** Stops all checks and waits for aborted runs to finish. */
@@ -208,6 +227,7 @@ export class PolledChecks {
     this.#running++
     check.waitedMs = startedAt - (check.waitingSince ?? startedAt)
     check.waitingSince = undefined
+    check.mustRepeat = false
     const run = (check.run = new LightSignal())
     let result: CheckResult
     try {
@@ -233,19 +253,19 @@ export class PolledChecks {
     if (container !== undefined && check.queue?.isIdle === true) this.#containerQueues.delete(container)
     if (check.stopped) this.#onStopped(check)
     else if (run.aborted) this.#enqueue(check)
-    else this.#handleResult(check, result)
+    else this.#handleResult(check, result, startedAt)
     if (this.#running === 0) this.#drained?.resolve()
   }
 
-  #handleResult(check: PolledCheck, result: CheckResult): void {
+  #handleResult(check: PolledCheck, result: CheckResult, startedAt: number): void {
     // Reschedule before reporting, since the report may stop this check.
     const { interval } = check.options
-    this.#schedule.set(check, alignedTime(this.#deps.clock.monotonic() + interval, interval))
+    const now = this.#deps.clock.monotonic()
+    this.#schedule.set(check, check.mustRepeat ? now : alignedTime(now + interval, interval))
     if (result.status !== 'passing' && this.#deps.ignoresFailure?.(check.definition.id) === true) return
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
-    check.hasRun = true
-    check.hasPassed ||= counts.failures === 0
+    check.runs.add(startedAt, result.status !== 'critical')
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })
   }
 

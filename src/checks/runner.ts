@@ -1,5 +1,6 @@
 import { checkKinds, startsProgram, type KindName } from './schema/index.js'
 import type { CheckStatus } from '../model/catalog/health.js'
+import { noRuns, type Runs } from '../model/run-record.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
 import { sameData } from '../lib/data/plain-data.js'
 import { noSecrets, type SecretMask } from '../lib/text/secret-values.js'
@@ -10,14 +11,7 @@ import { PolledChecks, type StartReason } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
 import { countsAt } from './thresholds.js'
-import type {
-  CheckReports,
-  CheckResult,
-  CheckRunner,
-  ResumedState,
-  RunnerDependencies,
-  UnsuccessfulCheck,
-} from './types.js'
+import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
 
 /** Creates an agent's check runner. Nothing runs before `start`. */
 export const createCheckRunner = (deps: RunnerDependencies): CheckRunner => new Runner(deps)
@@ -78,7 +72,7 @@ class Runner implements CheckRunner {
         this.#ttl.start(definition, definition.kind.ttl, resume)
         break
       case 'alias':
-        this.#alias.start(definition, definition.kind, reason === 'restored')
+        this.#alias.start(definition, definition.kind)
         break
       default:
         this.#polled.start(
@@ -116,8 +110,14 @@ class Runner implements CheckRunner {
     return this.#polled.delays()
   }
 
-  unsuccessful(): readonly UnsuccessfulCheck[] {
-    return [...this.#polled.unsuccessful(), ...this.#alias.unsuccessful()]
+  runsOf(checkId: string): Runs {
+    const definition = this.#definitions.get(checkId)
+    return (definition && this.#runnerFor(definition).runsOf(checkId)) ?? noRuns
+  }
+
+  rerun(isSelected: (checkId: string) => boolean): void {
+    this.#polled.rerun(isSelected)
+    this.#alias.rerun()
   }
 
   async close(): Promise<void> {

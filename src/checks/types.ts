@@ -6,6 +6,7 @@ import type { WebProxies } from '../lib/http/proxy-variables.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../model/catalog/health.js'
+import type { Runs } from '../model/run-record.js'
 import type { CheckDefinition } from './schema/index.js'
 
 /** The result of one run. */
@@ -88,16 +89,6 @@ export interface ResumedState {
   readonly isUrgent?: boolean
 }
 
-/** A polled or alias check that has not run with its current definition, or that has failed in its latest run. */
-export interface UnsuccessfulCheck {
-  readonly id: string
-  /** When it was added or edited, in monotonic ms; -Infinity if it continues a check of the previous process. */
-  readonly changedAt: number
-  readonly hasRun: boolean
-  /** Whether an earlier run with this definition has succeeded. */
-  readonly hasPassed: boolean
-}
-
 /** Runs checks, each on its own timer, with bounded concurrency. */
 export interface CheckRunner {
   /**
@@ -118,7 +109,10 @@ export interface CheckRunner {
   counts(): Readonly<Record<KindName, number>>
   /** Returns how many milliseconds each late check has waited for its next run, or had to wait for its last run. */
   delays(): readonly number[]
-  unsuccessful(): readonly UnsuccessfulCheck[]
+  /** Returns the runs with the current definition, whatever the thresholds made of them. A TTL update is a run. */
+  runsOf(checkId: string): Runs
+  /** Makes the selected polled checks, and all alias checks, start a run within the next seconds. */
+  rerun(isSelected: (checkId: string) => boolean): void
   /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>
 }

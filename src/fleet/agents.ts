@@ -4,7 +4,7 @@ import { nextTurn } from '../lib/async/next-turn.js'
 import { grouped } from '../lib/data/grouped.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import { allowsReads } from '../model/acl/read-permissions.js'
-import type { AgentGroup, AgentsStatus, FleetProblem, RevisionStatus } from '../model/fleet-status.js'
+import type { AgentsStatus, FleetProblem } from '../model/fleet-status.js'
 import { AgentGroups } from './agent-groups.js'
 import { DeploymentComparison } from './deployment.js'
 import { absentSince, canSeeAgent, type FleetFacts } from './facts.js'
@@ -31,8 +31,7 @@ interface AgentsResult {
   readonly agents: AgentsStatus
   /** The most important first. */
   readonly problems: readonly FleetProblem[]
-  readonly revisions: readonly RevisionStatus[]
-  readonly unmet: readonly AgentGroup[]
+  readonly deployment: DeploymentComparison
 }
 
 const rank = ({ AffectsFiles, Severity }: FleetProblem): number =>
@@ -55,7 +54,7 @@ export async function agentsStatus(
   const names = new Set(members.map(({ info }) => info.name))
   const unknown = new AgentGroups()
   const problems = new AgentGroups<Omit<FleetProblem, 'Nodes' | 'Since'>>()
-  const deployment = new DeploymentComparison(query, selection, authorizer)
+  const deployment = new DeploymentComparison(facts, query, selection, authorizer)
   const counts = { Reporting: 0, Differing: 0 }
   for (const [index, member] of members.entries()) {
     if (index % agentsPerTurn === agentsPerTurn - 1) await nextTurn()
@@ -76,8 +75,10 @@ export async function agentsStatus(
     counts.Reporting++
     const fileProblem = visible.find(({ AffectsFiles }) => AffectsFiles)
     if (fileProblem !== undefined) counts.Differing++
-    if (held.report.deployment !== undefined) deployment.add(name, held.report.deployment, fileProblem?.Message)
+    if (held.report.deployment !== undefined)
+      deployment.add(name, held.report.deployment, held.age, fileProblem?.Message)
   }
+  addServers(deployment, facts, latest, authorizer)
   const alive = members.filter(({ state }) => state !== 'failed')
   return {
     agents: {
@@ -89,8 +90,20 @@ export async function agentsStatus(
       Unknown: unknown.list(),
     },
     problems: problems.list().sort((a, b) => rank(b) - rank(a) || b.Nodes.length - a.Nodes.length),
-    revisions: deployment.revisions,
-    unmet: deployment.unmet,
+    deployment,
+  }
+}
+
+function addServers(
+  deployment: DeploymentComparison,
+  { catalog }: FleetFacts,
+  reports: ReadonlyMap<string, HeldReport>,
+  authorizer: AclAuthorizer,
+): void {
+  for (const { info } of catalog.members.servers()) {
+    const held = reports.get(info.id)
+    const name = canSeeAgent(authorizer, info.name) ? info.name : 'a server'
+    if (held?.report.deployment !== undefined) deployment.addServer(name, held.report.deployment, held.age)
   }
 }
 

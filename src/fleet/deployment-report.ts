@@ -14,7 +14,7 @@ export interface DirectoryRevision {
   readonly onDisk: string
 }
 
-/** A check that has not run yet, or that is new or edited and has failed in its latest run. */
+/** A check that holds a deployment back, as 0.6.0 reports it. */
 export interface UnprovenCheck {
   readonly id: string
   /** The name of its service. '' for a check of the node, or for the entry of all checks that do not fit. */
@@ -22,14 +22,60 @@ export interface UnprovenCheck {
   readonly hasRun: boolean
 }
 
+export const findingStates = [
+  'not-run',
+  'failed',
+  'awaits-report',
+  'tag-lost',
+  'maintenance',
+  'failed-earlier',
+  'unreported',
+] as const
+
+export type FindingState = (typeof findingStates)[number]
+
+/** A check, a tag or a watch that has not shown that a deployment works. */
+export interface Finding {
+  readonly state: FindingState
+  readonly kind: 'check' | 'tag' | 'watch'
+  /** The check's ID, the tag, or the position of the watch. '' in the entry for all that do not fit. */
+  readonly id: string
+  /** The name of its service, or ''. */
+  readonly service: string
+  /** The name of an external node, or ''. */
+  readonly node: string
+}
+
+export interface Findings {
+  /** These hold the deployment back. */
+  readonly suspects: readonly Finding[]
+  /** These do not, and the deployment may have broken them unnoticed. */
+  readonly unverified: readonly Finding[]
+}
+
 /** How far an agent has applied its files. */
 export interface DeploymentReport {
   readonly revisions: readonly DirectoryRevision[]
   /** What it is still doing, as {@link pendingTexts} has it. An agent of a later release may report other codes. */
   readonly pending: readonly string[]
-  /** At most one for each service. */
+  /** Used only if `own` is missing. */
   readonly checks: readonly UnprovenCheck[]
+  /** Undefined if the agent, or a server that has forwarded the report, runs 0.6.0. */
+  readonly own?: Findings | undefined
+  /** Of the declared nodes. Only the leader reports them. */
+  readonly external?: Findings | undefined
+  /** Milliseconds since the agent has applied its last revision, or one of the suspect checks has succeeded. */
+  readonly revisionAge?: number | undefined
+  /** For how many milliseconds a change of data has waited for a template. Undefined without templates. */
+  readonly templateLag?: number | undefined
 }
+
+/** How long a change may take to reach the templates of another agent, in ms. */
+const propagationMs = 1000
+
+/** Whether templates that lag this much have processed a change of that age. Both are in milliseconds. */
+export const areTemplatesCurrent = (lag: number | undefined, changeAge = Infinity): boolean =>
+  lag === undefined || lag + propagationMs <= changeAge
 
 export const pendingTexts = {
   reload: 'the files wait for a reload',
@@ -50,6 +96,31 @@ export const readRevisions = (value: unknown): readonly DirectoryRevision[] =>
     .map(fieldsOf)
     .map(one => ({ directory: readText(one.directory), running: readText(one.running), onDisk: readText(one.onDisk) }))
 
+const readAge = (value: unknown): number | undefined => (typeof value === 'number' ? Math.max(0, value) : undefined)
+
+/** A shortened name would select something else. */
+const readName = (value: unknown): string => (readText(value) === value ? value : '')
+
+/** A state of a later release counts as `otherwise`. */
+const readFindingList = (value: unknown, otherwise: FindingState): readonly Finding[] =>
+  readList(value)
+    .map(fieldsOf)
+    .map(({ state, kind, id, service, node }) => ({
+      state: findingStates.find(one => one === state) ?? otherwise,
+      kind: kind === 'tag' || kind === 'watch' ? kind : 'check',
+      id: readText(id),
+      service: readName(service),
+      node: readName(node),
+    }))
+
+const readFindings = (value: unknown): Findings | undefined =>
+  isObject(value)
+    ? {
+        suspects: readFindingList(value.suspects, 'not-run'),
+        unverified: readFindingList(value.unverified, 'unreported'),
+      }
+    : undefined
+
 /** Bounds the report of another agent. Returns undefined if there is none. */
 export const readDeploymentReport = (value: unknown): DeploymentReport | undefined =>
   isObject(value)
@@ -60,10 +131,13 @@ export const readDeploymentReport = (value: unknown): DeploymentReport | undefin
           .map(fieldsOf)
           .map(({ id, service, hasRun }) => ({
             id: readText(id),
-            // A shortened name would select another service.
-            service: readText(service) === service ? service : '',
+            service: readName(service),
             hasRun: hasRun === true,
           })),
+        own: readFindings(value.own),
+        external: readFindings(value.external),
+        revisionAge: readAge(value.revisionAge),
+        templateLag: readAge(value.templateLag),
       }
     : undefined
 

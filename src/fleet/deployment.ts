@@ -1,28 +1,59 @@
+import { isDeclaredNode } from '../catalog/index.js'
 import { grouped } from '../lib/data/grouped.js'
+import { sameName } from '../lib/text/same-name.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import type { AgentGroup, RevisionStatus } from '../model/fleet-status.js'
 import { AgentGroups } from './agent-groups.js'
-import { pendingTexts, type DeploymentReport, type DirectoryRevision, type UnprovenCheck } from './deployment-report.js'
+import {
+  areTemplatesCurrent,
+  pendingTexts,
+  type DeploymentReport,
+  type DirectoryRevision,
+  type Finding,
+  type Findings,
+} from './deployment-report.js'
+import type { FleetFacts } from './facts.js'
+import { findingText } from './finding-texts.js'
 import type { Selection, StatusQuery } from './selection.js'
+import { isHealthy } from './services.js'
 
 const texts: ReadonlyMap<string, string> = new Map(Object.entries(pendingTexts))
 
+const oldRelease = {
+  Code: 'old-release',
+  Message: 'its checks did not run again, and earlier failures count, because the agent or its server runs 0.6.0',
+}
+
 /** Compares the deployment reports of the selected agents with what a query requires. */
 export class DeploymentComparison {
+  readonly #facts: FleetFacts
   readonly #query: StatusQuery
   readonly #selection: Selection
   readonly #authorizer: AclAuthorizer
   readonly #running: (DirectoryRevision & { readonly node: string })[] = []
   readonly #unmet = new AgentGroups()
+  readonly #unverified = new AgentGroups()
+  /** The nodes whose reports say which of their failures are the deployment's. In lower case. */
+  readonly #withFindings = new Set<string>()
+  /** By node: how many milliseconds ago its templates had processed all data. */
+  readonly #templateAges = new Map<string, number>()
+  /** Of the newest revision that may have changed the data of those templates. */
+  #revisionAge = Infinity
 
-  constructor(query: StatusQuery, selection: Selection, authorizer: AclAuthorizer) {
+  constructor(facts: FleetFacts, query: StatusQuery, selection: Selection, authorizer: AclAuthorizer) {
+    this.#facts = facts
     this.#query = query
     this.#selection = selection
     this.#authorizer = authorizer
   }
 
-  /** @param fileProblem the first reason why the agent does not run what its files say */
-  add(node: string, { revisions, pending, checks }: DeploymentReport, fileProblem: string | undefined): void {
+  /**
+   * Adds the report of a selected agent.
+   * @param age of the report, in milliseconds
+   * @param fileProblem the first reason why the agent does not run what its files say
+   */
+  add(node: string, report: DeploymentReport, age: number, fileProblem: string | undefined): void {
+    const { revisions, pending, own, revisionAge = Infinity, templateLag } = report
     const { revision, isSettled } = this.#query
     for (const one of revisions) if (one.running !== '') this.#running.push({ ...one, node })
     if (revision === undefined && !isSettled) return
@@ -34,9 +65,28 @@ export class DeploymentComparison {
     }
     if (!isSettled) return
     if (step !== undefined && difference === undefined) this.#unmet.add({ Code: 'pending', Message: step }, node)
-    for (const check of checks)
-      if (check.service === '' || this.#selection.hasService(check.service))
-        this.#unmet.add({ Code: 'check', Message: this.#checkText(check) }, node)
+    this.#addFindings(node, own ?? findingsOfOldRelease(report))
+    if (own === undefined) this.#unverified.add(oldRelease, node)
+    else this.#withFindings.add(node.toLowerCase())
+    this.#revisionAge = Math.min(this.#revisionAge, age + revisionAge)
+    if (templateLag !== undefined && difference === undefined) this.#templateAges.set(node, age + templateLag)
+  }
+
+  /** Adds what a server reports about the declared data, whether or not that server is selected. */
+  addServer(node: string, { external, revisionAge = Infinity }: DeploymentReport, age: number): void {
+    if (!this.#query.isSettled) return
+    this.#revisionAge = Math.min(this.#revisionAge, age + revisionAge)
+    const declared = this.#selection.declaredNodes
+    if (external === undefined || declared.length === 0) return
+    this.#addFindings(node, external)
+    for (const name of declared) this.#withFindings.add(name.toLowerCase())
+  }
+
+  /** Whether it is known that the deployment has not caused a failure on this node, unless {@link unmet} says so. */
+  isBlameKnown(node: string): boolean {
+    const { catalog } = this.#facts
+    const hasFiles = catalog.members.named(node).length > 0 || isDeclaredNode(catalog, node)
+    return !hasFiles || this.#withFindings.has(node.toLowerCase())
   }
 
   /** The most frequent first. */
@@ -53,15 +103,51 @@ export class DeploymentComparison {
   }
 
   get unmet(): readonly AgentGroup[] {
-    return this.#unmet.list()
+    const isBehind = ([, age]: readonly [string, number]): boolean => !areTemplatesCurrent(age, this.#revisionAge)
+    const Nodes = [...this.#templateAges].filter(isBehind).map(([node]) => node)
+    const templates = Nodes.length === 0 ? [] : [{ Code: 'pending', Message: pendingTexts.template, Nodes }]
+    return [...this.#unmet.list(), ...templates]
+  }
+
+  get unverified(): readonly AgentGroup[] {
+    return this.#unverified.list()
   }
 
   /** A check that the caller may not read counts too, since the deployment would otherwise seem to have worked. */
-  #checkText({ id, service, hasRun }: UnprovenCheck): string {
-    const isNamed = id !== '' && (service === '' || this.#authorizer.allows('service', 'read', service))
-    return `${isNamed ? `check ${JSON.stringify(id)}` : 'a check'} ${hasRun ? 'failed in its latest run' : 'has not run yet'}`
+  #addFindings(reporter: string, { suspects, unverified }: Findings): void {
+    const isSelected = ({ service, node }: Finding): boolean =>
+      (service === '' || this.#selection.hasService(service)) && (node === '' || this.#selection.hasNode(node))
+    const add = (groups: AgentGroups<Pick<AgentGroup, 'Code' | 'Message'>>, Code: string, finding: Finding): void => {
+      const isNamed = finding.node !== '' && this.#authorizer.allows('node', 'read', finding.node)
+      groups.add({ Code, Message: findingText(finding, this.#authorizer) }, isNamed ? finding.node : reporter)
+    }
+    for (const finding of suspects.filter(isSelected)) {
+      if (this.#isTagServed(finding)) add(this.#unverified, finding.state, finding)
+      else add(this.#unmet, finding.kind, finding)
+    }
+    for (const finding of unverified.filter(isSelected)) add(this.#unverified, finding.state, finding)
+  }
+
+  /** Another instance may have taken over the role that a lost tag denotes. */
+  #isTagServed({ state, service, id }: Finding): boolean {
+    const { catalog, onlyPassing } = this.#facts
+    if (state !== 'tag-lost') return false
+    return catalog.health
+      .instances(service)
+      .some(instance => isHealthy(instance, onlyPassing) && instance.service.tags.some(tag => sameName(tag, id)))
   }
 }
+
+const findingsOfOldRelease = ({ checks }: DeploymentReport): Findings => ({
+  suspects: checks.map(({ id, service, hasRun }) => ({
+    state: hasRun ? 'failed' : 'not-run',
+    kind: 'check',
+    id,
+    service,
+    node: '',
+  })),
+  unverified: [],
+})
 
 /** Returns undefined if every directory runs the revision on its disk, and one of them runs the wanted revision. */
 function revisionDifference(revisions: readonly DirectoryRevision[], wanted: string | undefined): string | undefined {

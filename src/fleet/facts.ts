@@ -5,7 +5,7 @@ import type { ServerReports } from './report-table.js'
 
 /** What the status is computed from. */
 export interface FleetFacts {
-  readonly catalog: Pick<CatalogReads, 'members' | 'checks' | 'services' | 'health'>
+  readonly catalog: CatalogReads
   /** The servers that have responded, by node ID. The value is undefined for one of an earlier release. */
   readonly responses: ReadonlyMap<string, ServerReports | undefined>
   /** The voters of Raft; undefined if the servers do not run it, so that one of them is enough. */

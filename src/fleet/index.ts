@@ -7,11 +7,14 @@ export { ProblemSummarizer } from './summarizer.js'
 export { affectsFiles } from './problem-texts.js'
 export type { StatusQuery } from './selection.js'
 export {
+  areTemplatesCurrent,
   maxDeploymentEntries,
   readRevisions,
   revisionChange,
   type DeploymentReport,
   type DirectoryRevision,
+  type Finding,
+  type Findings,
+  type FindingState,
   type PendingCode,
-  type UnprovenCheck,
 } from './deployment-report.js'

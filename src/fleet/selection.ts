@@ -1,4 +1,4 @@
-import type { Instance } from '../catalog/index.js'
+import { isDeclaredNode, type Instance, type MemberRecord } from '../catalog/index.js'
 import { nextTurn } from '../lib/async/next-turn.js'
 import { hasWildcard, matchesWildcard } from '../lib/text/wildcard.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
@@ -14,6 +14,8 @@ export interface StatusQuery {
   readonly revision?: string | undefined
   /** Also requires that nothing is pending, and that no selected instance is critical. */
   readonly isSettled: boolean
+  /** With `isSettled`: a critical instance counts only if one of its checks is suspect. */
+  readonly ignoresEarlierFailures?: boolean
 }
 
 export const wholeFleet: StatusQuery = { nodes: [], services: [], isSettled: false }
@@ -25,6 +27,8 @@ export interface Selection {
   readonly hasService: (name: string) => boolean
   /** Whether a selected node has an instance of the service. Cheaper than a look at its instances. */
   readonly hasInstanceOf: (service: string) => boolean
+  /** The selected external nodes that the servers' files declare. */
+  readonly declaredNodes: readonly string[]
   /** The selectors that match nothing, and the named agents that have stopped. */
   readonly unmatched: readonly AgentGroup[]
 }
@@ -34,10 +38,19 @@ const lower = (name: string): string => name.toLowerCase()
 const aclNote = (authorizer: AclAuthorizer, ...resources: readonly ('node' | 'service')[]): string =>
   resources.every(resource => authorizer.allowsAll(resource, 'read')) ? '' : ', as far as the token may read'
 
-/** Without `nodes`, the nodes that have an instance of the services are selected. */
+/**
+ * Without `nodes`, the nodes that have an instance of the services are selected. For a deployment, a server also stands
+ * for the external nodes that it declares.
+ */
 export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query: StatusQuery): Promise<Selection> {
   const { nodes, unmatched } = await selectNodes(facts, authorizer, query.nodes)
   const hasNodes = query.nodes.length > 0
+  const { catalog } = facts
+  const isDeployment = query.isSettled || query.revision !== undefined
+  const declared = isDeployment ? [...catalog.origins.ids('node')].filter(name => isDeclaredNode(catalog, name)) : []
+  const isDeclaring = ({ info }: MemberRecord): boolean =>
+    nodes.has(lower(info.name)) && (catalog.digests.get('nodes', info.id)?.digest ?? '') !== ''
+  if (catalog.members.servers().some(isDeclaring)) for (const name of declared) nodes.add(lower(name))
   const isSelected = ({ node: { node }, service }: Instance): boolean =>
     (!hasNodes || nodes.has(lower(node)))
     && authorizer.allows('node', 'read', node)
@@ -57,6 +70,7 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
     hasInstanceOf: service => !isNarrowed || hosted.has(lower(service)),
     hasNode: name => !isNarrowed || nodes.has(lower(name)),
     hasService: name => services.size === 0 || services.has(lower(name)),
+    declaredNodes: declared.filter(name => !isNarrowed || nodes.has(lower(name))),
     unmatched,
   }
 }

@@ -30,6 +30,10 @@ function stateOf(instance: Instance): InstanceState {
   return instance.checks.some(({ id }) => isMaintenanceCheck(id)) ? 'maintenance' : 'critical'
 }
 
+/** Whether the checks of an instance let DNS list it. */
+export const isHealthy = (instance: Instance, onlyPassing: boolean): boolean =>
+  stateOf(instance) === 'passing' || (stateOf(instance) === 'warning' && !onlyPassing)
+
 export function instanceCounts(
   instances: readonly Instance[],
   onlyPassing: boolean,
@@ -75,13 +79,16 @@ function isDown({ members }: Pick<CatalogReads, 'members'>, node: string): boole
   return agents.length > 0 && agents.every(({ state }) => state !== 'alive')
 }
 
+/** Returns the critical instances on the nodes that count, by service. */
+type CriticalInstances = (counts: (node: string) => boolean) => readonly AgentGroup[]
+
 /** Leaves out `consul`, whose instances are the servers, and a service that was removed before its machine went. */
 export async function servicesStatus(
   { catalog, onlyPassing }: FleetFacts,
   authorizer: AclAuthorizer,
   selection: Selection,
   limit: number,
-): Promise<{ readonly services: ServicesStatus; readonly critical: () => readonly AgentGroup[] }> {
+): Promise<{ readonly services: ServicesStatus; readonly critical: CriticalInstances }> {
   const wasRetired = ({ last }: ServiceHealth): boolean =>
     last !== undefined && catalog.members.named(last.node).some(({ modified }) => modified > last.revision)
   const all = (await servicesByHealth(catalog, authorizer, onlyPassing, selection)).filter(
@@ -97,11 +104,12 @@ export async function servicesStatus(
     Maintenance: maintenance.length,
     Affected: [...down, ...degraded, ...maintenance].slice(0, limit).map(serviceStatus),
   }
-  return { services, critical: () => affected.flatMap(criticalInstances) }
+  return { services, critical: counts => affected.flatMap(service => criticalInstances(service, counts)) }
 }
 
-function criticalInstances({ name, instances }: ServiceHealth): AgentGroup | [] {
-  const Nodes = [...new Set(instances.filter(one => stateOf(one) === 'critical').map(({ node }) => node.node))]
+function criticalInstances({ name, instances }: ServiceHealth, counts: (node: string) => boolean): AgentGroup | [] {
+  const critical = instances.filter(one => stateOf(one) === 'critical')
+  const Nodes = [...new Set(critical.map(({ node }) => node.node))].filter(counts)
   return Nodes.length === 0 ? [] : { Code: 'critical', Message: `service ${JSON.stringify(name)} is critical`, Nodes }
 }
 

@@ -20,7 +20,9 @@ export async function fleetStatus(
 ): Promise<FleetStatus> {
   const selection = await select(facts, authorizer, query)
   const Servers = serversStatus(facts, authorizer)
-  const { agents: Agents, problems, revisions, unmet } = await agentsStatus(facts, authorizer, query, selection)
+  const { agents: Agents, problems, deployment } = await agentsStatus(facts, authorizer, query, selection)
+  const { revisions, unmet, unverified } = deployment
+  const { ignoresEarlierFailures = false } = query
   const { services: Services, critical } = await servicesStatus(facts, authorizer, selection, maxListed)
   // The instances of a service may all be on external nodes.
   const isAgentless = selection.isNarrowed && selection.unmatched.length + Agents.Alive + Agents.Failed === 0
@@ -29,7 +31,7 @@ export async function fleetStatus(
     isAgentless && query.revision !== undefined ? noMatch('the selected instances have no agent') : [],
     facts.isStale === true || (selection.isNarrowed && Servers.FailureTolerance < 0) ? staleCatalog : [],
     unmet,
-    query.isSettled ? critical() : [],
+    query.isSettled ? critical(node => !ignoresEarlierFailures || !deployment.isBlameKnown(node)) : [],
   ].flat()
   const affected = Services.Down + Services.Degraded + Services.Maintenance
   const parts = {
@@ -38,14 +40,16 @@ export async function fleetStatus(
     Agents,
     Revisions: revisions.slice(0, maxListed),
     Unmet: conditions.slice(0, maxListed),
+    Unverified: unverified.slice(0, maxListed),
     Problems: problems.slice(0, maxListed),
     Services,
     Backups: backupsStatus(facts, authorizer),
-    Truncated: Math.max(problems.length, affected, revisions.length, conditions.length) > maxListed,
+    Truncated: Math.max(problems.length, affected, revisions.length, conditions.length, unverified.length) > maxListed,
     Filtered: !authorizer.allowsAll('node', 'read') || !authorizer.allowsAll('service', 'read'),
   }
   const isFailing =
-    conditions.length + Agents.Failed + Agents.Differing + Services.Down > 0
+    conditions.length + Agents.Failed + Agents.Differing > 0
+    || (Services.Down > 0 && !ignoresEarlierFailures)
     || Servers.Unhealthy.some(({ Node }) => selection.hasNode(Node))
     || problems.some(({ Severity }) => Severity === 'error')
   const canSeeServices = authorizer.allowsSome('node', 'read') && authorizer.allowsSome('service', 'read')

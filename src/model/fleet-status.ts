@@ -90,6 +90,8 @@ export interface FleetStatus {
   readonly Revisions: readonly RevisionStatus[]
   /** What the parameters of the request require, and is not the case. `Nodes` is empty if no node is concerned. */
   readonly Unmet: readonly AgentGroup[]
+  /** What a deployment may have broken unnoticed. It does not make the state `failing`. */
+  readonly Unverified: readonly AgentGroup[]
   readonly Problems: readonly FleetProblem[]
   readonly Services: ServicesStatus
   readonly Backups: BackupsStatus

@@ -1,6 +1,5 @@
 import { createServer, type ServerResponse } from 'node:http'
 import t, { type Test } from 'tap'
-import { unprovenChecks } from '../../src/app/deployment/unproven-checks.js'
 import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
 import { agentDirs, startNode } from './node.js'
@@ -52,7 +51,7 @@ for (const [code, status] of [
     await write('services.json', { service: { ...web, check: slow } })
     t.strictSame(published(), { web: ['old passing'] }, 'the check that it replaces remains until then')
     t.strictSame([...agent.checks().keys()], ['new'], 'the agent lists it at once')
-    t.match(unprovenChecks(agent.unsuccessfulChecks(), agent.checks(), 0), [{ id: 'new', hasRun: false }])
+    t.match(agent.observeChecks(), [{ id: 'new', runs: { latestAt: -Infinity } }])
     await respond(code)
     t.strictSame(published(), { web: [`new ${status}`] })
   })

@@ -260,3 +260,21 @@ void t.test('the output of a check defined by container labels is truncated to a
   t.strictSame(outputs, [`${'true '.repeat(205)} ... (captured 1025 of 5000 bytes)`])
   await checks.close()
 })
+
+void t.test('a rerun starts each selected check once more, spread over a window', async t => {
+  let share = 0
+  const took = (address: string) => (address.startsWith('running') ? 20_000 : 0)
+  const { clock, started, checks, start, overlaps } = setup({ took, random: () => (share = (share + 0.3) % 1) })
+  for (const id of ['a', 'b', 'running', 'other']) start(id, 3_600_000)
+  await clock.advance(10_000)
+  started.length = 0
+  const requestedAt = clock.monotonic()
+  checks.rerun(id => id !== 'other')
+  await clock.advance(60_000)
+  const delays = Object.fromEntries(started.map(({ address, at }) => [address, at - requestedAt]))
+  t.strictSame(started.map(({ address }) => address).sort(), ['a/', 'b/', 'running/'])
+  t.ok(delays['a/'] !== delays['b/'] && Math.max(delays['a/'] ?? 1e9, delays['b/'] ?? 1e9) <= 2000)
+  t.ok((checks.runsOf('running')?.succeededAt ?? 0) > requestedAt, 'a run from before the request does not count')
+  t.equal(overlaps(), 0)
+  await checks.close()
+})

@@ -78,7 +78,7 @@ void t.test('a script that times out or cannot start counts towards failures_bef
     const { runner, last } = live()
     const check = definition({ type: 'script', args, interval: 40, timeout: 100 }, { failuresBeforeCritical: 1000 })
     runner.start(check, { status: 'passing', isConfirmed: true })
-    await until('the check has failed', () => runner.unsuccessful().some(({ hasRun }) => hasRun))
+    await until('the check has failed', () => runner.runsOf('c').failingSince !== undefined)
     t.equal(last.get('c'), undefined)
     await runner.close()
   }

@@ -20,8 +20,8 @@ function deploy({ conf }: AgentProcess, REVISION: string, files: Readonly<Record
 const status = ({ http: port }: AgentProcess, revision: string, wait = '2m') =>
   commandLine(['status', `-revision=${revision}`, `-wait=${wait}`], { port })
 
-/** Rejects if the status passes meanwhile, unless `mayPass` is set. */
-async function untilFailing(agent: AgentProcess, revision: string, reason: RegExp, mayPass = false): Promise<void> {
+/** Rejects if the status passes meanwhile. */
+async function untilFailing(agent: AgentProcess, revision: string, reason: RegExp): Promise<void> {
   const codes = new Set()
   await until(`the status matches ${reason}`, async () => {
     const { code, out } = await status(agent, revision, '0s')
@@ -29,7 +29,7 @@ async function untilFailing(agent: AgentProcess, revision: string, reason: RegEx
     if (code !== 2 || !reason.test(out)) throw new Error(out)
     return true
   })
-  if (codes.has(0) && !mayPass) throw new Error(`the status has passed before it matched ${reason}`)
+  if (codes.has(0)) throw new Error(`the status has passed before it matched ${reason}`)
 }
 
 t.test('when the wait ends, the keys, templates and removals of the revision are applied', async t => {
@@ -93,10 +93,47 @@ t.test('an edited check must succeed, and without automatic reloads the revision
   code = 200
   for (const response of held) response.end()
   t.match(await status(agent, 'bbb'), { code: 0 })
-  code = 500
-  await untilFailing(agent, 'bbb', /failed in its latest run/, true)
   for (const flag of ['-revision=', '-revision= ', '-node=', '-wait=2', `-node=${'*'.repeat(257)}`])
     t.equal((await commandLine(['status', flag], { port: agent.http })).code, 1, flag.slice(0, 20))
+})
+
+t.test('a revision is blamed for the scripts, tags, external nodes and watches that it breaks', async t => {
+  const directory = temporaryDirectory(t)
+  const script = (name: string) => path.join(directory, name)
+  const exitWith = (name: string, code: number) => {
+    fs.writeFileSync(script(name), `process.exit(${code})`)
+  }
+  const args = (name: string) => [process.execPath, script(name)]
+  const check = (name: string) => ({ args: args(name), interval: '24h' })
+  for (const name of ['check', 'tag', 'external']) exitWith(name, 0)
+  const main = {
+    enable_local_script_checks: true,
+    service: {
+      name: 'web',
+      check: { ...check('check'), failures_before_critical: 99 },
+      tags_from_checks: { primary: check('tag') },
+    },
+    nodes: [{ name: 'rds', address: '127.0.0.1', service: { name: 'db', check: check('external') } }],
+  }
+  let agent = await startAgent(t, { conf: { 'main.json': main, 'REVISION': 'aaa' } })
+  t.match(await status(agent, 'aaa'), { code: 0 })
+  for (const name of ['check', 'tag', 'external', 'handler']) exitWith(name, 2)
+  deploy(agent, 'bbb', { 'watch.json': { watches: [{ type: 'nodes', args: args('handler') }] } })
+  const failures = [
+    'check "service:web" failed',
+    'the tag "primary" of service "web" has stopped passing',
+    'rds: check "service:db" failed',
+    'the watch at \\S+watch.json:\\d+ failed',
+    'warning: the handler of the watch',
+  ]
+  const all = new RegExp(failures.map(text => `(?=.*${text})`).join(''), 's')
+  await untilFailing(agent, 'bbb', all)
+  await agent.stop()
+  agent = await agent.restart()
+  await untilFailing(agent, 'bbb', all)
+  for (const name of ['check', 'tag', 'external', 'handler']) exitWith(name, 0)
+  deploy(agent, 'ccc')
+  t.match(await status(agent, 'ccc'), { code: 0 })
 })
 
 t.test('a server that ignores the parameters does not pass a deployment', async t => {

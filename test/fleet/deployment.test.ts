@@ -1,16 +1,23 @@
 import t, { type Test } from 'tap'
-import { memberLeft, membersFailed } from '../../src/catalog/index.js'
+import { memberLeft, membersFailed, publishDigest, register, setOrigin } from '../../src/catalog/index.js'
 import { firstObstacle, statusLines } from '../../src/cli/status/lines.js'
 import { waitForStatus } from '../../src/cli/status/wait.js'
 import { readDeploymentReport } from '../../src/fleet/deployment-report.js'
-import type { DeploymentReport, StatusQuery } from '../../src/fleet/index.js'
+import type { DeploymentReport, Finding, StatusQuery } from '../../src/fleet/index.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { hours } from '../../src/lib/time/duration.js'
+import { declaredNodeId } from '../../src/model/catalog/declared.js'
 import type { FleetStatus } from '../../src/model/fleet-status.js'
 import { callerAllowed } from '../support/caller.js'
 import { idOf, newFleet } from './support.js'
 
 const runs = (running: string, onDisk = running, directory = 'conf') => ({ directory, running, onDisk })
+const findings = (one: Partial<Finding>, list = 'suspects') => ({
+  suspects: [],
+  unverified: [],
+  [list]: [{ state: 'failed', kind: 'check', id: 'c', service: 'web', node: '', ...one }],
+})
+const own = (one: Partial<Finding>, list?: string) => ({ own: findings(one, list) })
 const gate = { nodes: ['WEB-*'], revision: 'new', isSettled: true }
 
 /** Two machines run the revision. Elsewhere, a server, a file and a service have trouble. */
@@ -31,7 +38,7 @@ async function deployedFleet(t: Test) {
 
 t.test('a deployment passes only if the report of each selected agent proves it', async t => {
   const { deploy, verdict } = await deployedFleet(t)
-  const check = (service: string) => ({ checks: [{ id: 'c', service, hasRun: true }] })
+  const check = (service: string) => own({ service })
   const table: readonly (readonly [string, Partial<DeploymentReport>, Partial<StatusQuery>?])[] = [
     ['ok', {}],
     ['failing revision', { revisions: [] }],
@@ -50,6 +57,12 @@ t.test('a deployment passes only if the report of each selected agent proves it'
       { nodes: ['web-1'], revision: undefined, isSettled: false },
     ],
     ['failing check', check('other')],
+    ['failing check', { own: undefined, checks: [{ id: 'c', service: 'web', hasRun: true }] }],
+    ['failing watch', own({ kind: 'watch', service: '' })],
+    ['ok', own({ state: 'maintenance' }, 'unverified')],
+    ['ok', { templateLag: 0, revisionAge: 1000 }],
+    ['failing pending', { templateLag: 0, revisionAge: 500 }],
+    ['failing pending', { templateLag: 3000, revisionAge: 2000 }],
     ['ok', check('other'), { services: ['Web'] }],
     ['failing check', check('web'), { services: ['Web'] }],
     ['failing check', check(''), { services: ['web'] }],
@@ -71,6 +84,54 @@ t.test('one critical instance fails the wait, unless it is in maintenance', asyn
   t.equal(await verdict({ isSettled: false }), 'ok', 'the service is only degraded')
   await instance('web-1', 'web', 'critical', '_service_maintenance:web')
   t.equal(await verdict(), 'ok')
+})
+
+t.test('an earlier failure is ignored only on request, and only with a report of this release', async t => {
+  const { instance, deploy, status, verdict } = await deployedFleet(t)
+  const lenient = { ignoresEarlierFailures: true }
+  for (const node of ['web-1', 'web-2']) await instance(node, 'web', 'critical')
+  deploy('web-1', { revisions: [runs('new')], ...own({ state: 'failed-earlier' }, 'unverified') })
+  t.strictSame([await verdict(), await verdict(lenient)], ['failing critical', 'ok'])
+  const lines = statusLines(await status(undefined, { ...gate, ...lenient }))
+  t.match(lines, /^Unverified .*\n +web-1 +check "c" was already failing$/m)
+  deploy('web-1', { revisions: [runs('new')], own: undefined })
+  t.match(await status(undefined, { ...gate, ...lenient }), {
+    Unmet: [{ Code: 'critical', Nodes: { length: 1, 0: 'web-1' } }],
+    Unverified: [{ Code: 'old-release', Nodes: ['web-1'] }],
+  })
+})
+
+t.test('a lost tag counts while no healthy instance has it', async t => {
+  const { catalog, instance, deploy, verdict } = await deployedFleet(t)
+  deploy('web-1', { revisions: [runs('new')], ...own({ state: 'tag-lost', kind: 'tag', id: 'primary' }) })
+  t.equal(await verdict(), 'failing tag')
+  await instance('db', 'web', 'passing')
+  await catalog.execute(register({ node: 'db', address: '10.0.0.9', service: { name: 'web', tags: ['Primary'] } }))
+  t.equal(await verdict(), 'ok')
+  await catalog.execute(
+    register({ node: 'db', address: '10.0.0.9', checks: [{ id: 'n', name: 'n', status: 'critical' }] }),
+  )
+  t.equal(await verdict(), 'failing tag')
+})
+
+t.test('a deployment to a server covers its external nodes, and the templates that read its keys', async t => {
+  const { catalog, instance, deploy, verdict } = await deployedFleet(t)
+  await catalog.execute(register({ node: 'rds', id: declaredNodeId('rds'), address: '10.0.0.9' }))
+  await instance('rds', 'pg', 'critical')
+  await catalog.execute(setOrigin('node', 'rds', { location: 'rds.json:1' }))
+  const server = { nodes: ['s2'], ignoresEarlierFailures: true }
+  deploy('s2', { revisions: [runs('new')] })
+  deploy('s1', { external: findings({ node: 'rds', service: 'pg' }) })
+  t.equal(await verdict(server), 'ok', 'it declares no node')
+  await catalog.execute(publishDigest('nodes', idOf('s2'), 'x'))
+  t.equal(await verdict(server), 'failing check', 'the leader is not selected')
+  t.equal(await verdict(), 'ok', 'a client agent is not to blame')
+  deploy('s1', { external: findings({ node: 'rds', state: 'failed-earlier' }, 'unverified') })
+  t.strictSame([await verdict(server), await verdict({ nodes: ['s2'] })], ['ok', 'failing critical'])
+  deploy('s1', { revisionAge: 100 })
+  t.equal(await verdict(server), 'failing critical', 'no leader reports')
+  deploy('web-1', { revisions: [runs('new')], revisionAge: 9000, templateLag: 0 })
+  t.equal(await verdict(), 'failing pending', 'the template may not have received the keys yet')
 })
 
 t.test('nothing that is unknown passes', async t => {
@@ -98,7 +159,7 @@ t.test('what a token may not read is not named, and does not pass', async t => {
   t.match((await status(callerAllowed(), { nodes: ['db'] })).Unmet, [
     { Message: 'no agent matches "db", as far as the token may read' },
   ])
-  deploy('web-1', { revisions: [runs('new')], checks: [{ id: 'service:pay', service: 'pay', hasRun: false }] })
+  deploy('web-1', { revisions: [runs('new')], ...own({ service: 'pay', state: 'not-run' }) })
   const { Unmet } = await status(callerAllowed('agent:read:*', 'node:read:*', 'service:read:web'), gate)
   t.match(Unmet, [{ Message: 'a check has not run yet' }])
 })
@@ -120,7 +181,7 @@ t.test('the output names the agents that are behind, and why', async t => {
 })
 
 t.test('the wait outlasts a restart, shows progress on a terminal, and explains a timeout', async t => {
-  const { clock, status } = await deployedFleet(t)
+  const { clock, status, deploy } = await deployedFleet(t)
   const [ok, failing] = [await status(undefined, gate), await status(undefined, { nodes: ['x'] })]
   const down = new MusterError('CLI_UNREACHABLE', 'down')
   const wait = async (results: (FleetStatus | Error)[], width?: number): Promise<string> => {
@@ -143,6 +204,9 @@ t.test('the wait outlasts a restart, shows progress on a terminal, and explains 
     'Waiting: no agent matches "x"\nTimed out while waiting: no agent matches "x"\nfailing',
   )
   t.equal(await wait([failing, down]), 'Timed out while waiting: down\nfailing')
+  deploy('web-1', { revisions: [runs('old', 'new')] }, [{}])
+  const invalid = await status(undefined, gate)
+  t.equal(await wait([invalid, invalid, ok]), 'Waiting for a fix: web-1: a.json:4 is invalid\nok', 'also in a log')
   t.equal(await wait([down]), 'error')
   t.equal(await wait([new MusterError('CLI_ANSWER', 'denied', { status: 403 }), ok]), 'error')
 })
@@ -150,7 +214,8 @@ t.test('the wait outlasts a restart, shows progress on a terminal, and explains 
 t.test('the report of another agent is bounded', async t => {
   const text = 'x'.repeat(9999)
   const many = Array.from({ length: 99 }, () => ({ directory: text, running: 1, id: text, service: text }))
-  const report = readDeploymentReport({ revisions: many, pending: [text, null], checks: many })
-  t.ok(JSON.stringify(report).length < 12_000)
+  const report = readDeploymentReport({ revisions: many, pending: [text, null], checks: many, own: { suspects: many } })
+  t.ok(JSON.stringify(report).length < 18_000)
+  t.equal(report?.own?.suspects[0]?.state, 'not-run', 'a state of a later release holds the deployment back')
   t.equal(report?.checks[0]?.service, '', 'the check counts for every service')
 })

@@ -62,9 +62,10 @@ export async function newFleet(t: Test) {
   const deploy = (name: string, deployment: Partial<DeploymentReport>, problems: readonly Partial<Problem>[] = []) => {
     report(name, problems)
     const [latest = assert.fail(), ...others] = responses.get(idOf('s1'))?.reports ?? []
+    const own = { suspects: [], unverified: [] }
     const held = {
       ...latest,
-      report: { ...latest.report, deployment: { revisions: [], pending: [], checks: [], ...deployment } },
+      report: { ...latest.report, deployment: { revisions: [], pending: [], checks: [], own, ...deployment } },
     }
     responses.set(idOf('s1'), { reports: [held, ...others.filter(({ id }) => id !== held.id)] })
   }

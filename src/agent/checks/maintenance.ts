@@ -1,5 +1,5 @@
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
-import type { LocalCheck, LocalService } from '../api.js'
+import type { LocalCheck, LocalReads, LocalService } from '../api.js'
 import { apiOrigin } from '../sources/api/kind.js'
 
 /** Returns the check ID of a service's maintenance marker, or the node's if `serviceId` is undefined. */
@@ -31,3 +31,7 @@ export function maintenanceMarker(service: LocalService | undefined, reason: str
     since,
   }
 }
+
+/** Whether a service or its node is in maintenance mode. */
+export const isInMaintenance = (local: Pick<LocalReads, 'checks'>, serviceId: string): boolean =>
+  local.checks().has(maintenanceCheckId(undefined)) || local.checks().has(maintenanceCheckId(serviceId))

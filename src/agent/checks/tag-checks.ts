@@ -3,9 +3,13 @@ import { followService } from '../../checks/schema/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import type { ObservedCheck } from '../../model/observed-check.js'
+import { noRuns } from '../../model/run-record.js'
 import type { LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
+import { fileKind } from '../sources/files/kind.js'
 import { isFromEarlierBoot } from './initial-states.js'
+import { isInMaintenance } from './maintenance.js'
 import { summarizeOutput } from './status-log.js'
 
 interface TagChecksDependencies {
@@ -76,6 +80,35 @@ export class TagChecks {
             ...(bootId !== undefined && { bootId }),
           })
     return states
+  }
+
+  /** Returns the checks of the services in files. */
+  observe(): readonly ObservedCheck[] {
+    const { local } = this.#deps
+    return [...this.#running.keys()].flatMap(serviceId => {
+      const service = local.services().get(serviceId)
+      if (service?.origin.source !== fileKind) return []
+      return (service.definition.tagChecks ?? []).map(({ tag }): ObservedCheck => {
+        const id = checkIdOf(serviceId, tag)
+        return {
+          key: `tag ${id}`,
+          kind: 'tag',
+          id: tag,
+          service: service.definition.name,
+          runs: this.#runner?.runsOf(id) ?? noRuns,
+          isCritical: service.tagStatuses.get(tag)?.status !== 'passing',
+          isInMaintenance: isInMaintenance(local, serviceId),
+        }
+      })
+    })
+  }
+
+  /** Runs the checks of the services in files again. */
+  rerun(): void {
+    const services = this.#deps.local.services()
+    const inFiles = [...this.#running].filter(([serviceId]) => services.get(serviceId)?.origin.source === fileKind)
+    const selected = new Set(inFiles.flatMap(([, ids]) => ids))
+    this.#runner?.rerun(id => selected.has(id))
   }
 
   async close(): Promise<void> {

@@ -34,6 +34,7 @@ export interface Persistence {
   readonly templateSources: LastGoodStore
   readonly templateBaselines: LastGoodStore
   readonly revisions: LastGoodStore
+  readonly suspects: LastGoodStore
   restore(): Restored
   /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
   setNodeName(name: string): void
@@ -73,8 +74,8 @@ export interface Persistence {
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
  * states, and `config/last-good` and `config/last-good-templates` for the last valid content of definition files and of
- * the sources of templates. `config/template-baselines` has what the token of each template could read, and
- * `config/revisions` the revision that runs from each config directory.
+ * the sources of templates. `config/template-baselines` has what the token of each template could read,
+ * `config/revisions` the revision that runs from each config directory, and `config/suspects` which checks are suspect.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
@@ -83,7 +84,8 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
   const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
   const revisions = new Journal(join(dataDir, 'config', 'revisions'), clock, log)
-  const files = [registered, statuses, texts, sources, baselines, revisions]
+  const suspects = new Journal(join(dataDir, 'config', 'suspects'), clock, log)
+  const files = [registered, statuses, texts, sources, baselines, revisions, suspects]
   const legacy = legacyRegistrations(dataDir, log)
   const migrated = [
     ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
@@ -103,6 +105,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     templateSources: journalStore(sources),
     templateBaselines: journalStore(baselines),
     revisions: journalStore(revisions),
+    suspects: journalStore(suspects),
     restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
     setNodeName: name => (Node = name),
     moveInheritedTo: file => moveInherited(registered, Node, file),
@@ -194,6 +197,7 @@ export function noPersistence(): Persistence {
     templateSources: inMemoryStore(),
     templateBaselines: inMemoryStore(),
     revisions: inMemoryStore(),
+    suspects: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     setNodeName: () => undefined,
     moveInheritedTo: () => Promise.resolve(0),

@@ -1,13 +1,15 @@
 import type { AgentInfo } from '../../catalog/index.js'
 import { predatesDeclarations } from '../../compat/declaring-releases.js'
-import type { CheckDefinition, Settings } from '../../config/index.js'
+import type { CheckDefinition, Declared, Settings } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { Caller } from '../../model/acl/access.js'
 import type { CheckStatus } from '../../model/catalog/health.js'
+import type { ObservedCheck } from '../../model/observed-check.js'
 import { abandonedNodes, catalogChecks, declaredChecks, declaredNodes } from './check-sources.js'
 import { LeaderChecks, type LeaderChecksDeps } from './leader-checks.js'
+import { observeNode } from './observe-node.js'
 import { isNotChecked } from './outputs.js'
 
 /** Maximum nodes that are reported as no longer declared. */
@@ -57,6 +59,22 @@ export class ExternalChecks {
     for (const { loop } of this.#running) loop.request()
   }
 
+  get isLeader(): boolean {
+    return this.#running.length > 0
+  }
+
+  /** Returns the checks of the nodes in this server's files. */
+  observe({ objects }: Declared): readonly ObservedCheck[] {
+    const { catalog, clock } = this.#deps
+    const nodes = [...objects.values()].flatMap(({ definition }) => (definition.kind === 'node' ? definition : []))
+    return nodes.flatMap(node => observeNode(node, catalog, this.#running[0], clock.monotonic()))
+  }
+
+  /** Runs the declared checks again within the next seconds, if this server is the leader. */
+  rerun(): void {
+    this.#running[0]?.rerun()
+  }
+
   /** @throws MusterError CHECK_NOT_RUNNING (503) */
   async reportTtl(node: string, id: string, status: CheckStatus, output: string): Promise<void> {
     if (await this.#running[0]?.heartbeat(node, id, status, output)) return
@@ -74,7 +92,7 @@ export class ExternalChecks {
   /** Reports declared checks that the leader does not run, if this server declares any or is the leader. */
   #leaderProblems(): readonly Problem[] {
     const { catalog, definitions, otherLeader } = this.#deps
-    if (definitions().size === 0 && this.#running.length === 0) return []
+    if (definitions().size === 0 && !this.isLeader) return []
     const leader = otherLeader()
     // A leader of an earlier release neither runs the checks nor marks them as not checked. Such a leader normally has
     // no digest, but a downgrade can leave a digest behind, so its version is tested too.

@@ -15,6 +15,7 @@ import { BurstLog, DeduplicatingLog, type Logger } from '../../lib/telemetry/ind
 import { summarizeOutput } from '../../agent/index.js'
 import { storedOutput } from '../../model/catalog/entry-limits.js'
 import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
+import { noRuns, type Runs } from '../../model/run-record.js'
 import type { AssignedCheck, CheckSource } from './check-sources.js'
 import { checkedBy, isNotChecked, isResult, notCheckedBy, withoutServer } from './outputs.js'
 
@@ -102,6 +103,16 @@ export class LeaderChecks {
     this.#runner.heartbeat(key, status, output)
     if (this.#isDue(check)) await this.loop.settle(maxReportWaitMs)
     return this.#running.get(key) === check && !this.#isDue(check)
+  }
+
+  /** Returns no runs while the catalog has another definition of the check. */
+  runsOf(node: string, definition: CheckDefinition): Runs {
+    const key = keyOf({ node, id: definition.id })
+    return this.#running.get(key)?.assigned.define() === definition ? this.#runner.runsOf(key) : noRuns
+  }
+
+  rerun(): void {
+    this.#runner.rerun(() => true)
   }
 
   close(): Promise<void> {

@@ -1,6 +1,6 @@
 import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue, selectsOne, type FlagSpec } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne, type FlagSpec } from '../../lib/process/flags.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -11,6 +11,12 @@ import { statusLines } from './lines.js'
 import { waitForStatus } from './wait.js'
 
 const exitCodes = { ok: 0, failing: 2, unknown: 3 }
+
+const oldServer = {
+  Code: 'old-release',
+  Message: 'the server runs 0.6.0, so earlier failures count, and it cannot list what is unverified',
+  Nodes: [],
+}
 
 const selector = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
 const ownFlags: readonly FlagSpec[] = [
@@ -27,7 +33,12 @@ const ownFlags: readonly FlagSpec[] = [
     name: 'wait',
     type: 'string',
     placeholder: 'DURATION',
-    help: 'Wait up to this long until the files are applied, new and edited checks have succeeded, and no instance is critical.',
+    help: 'Wait up to this long until the files are applied, their checks have succeeded since then, and no instance is critical.',
+  },
+  {
+    name: 'ignore-earlier-failures',
+    type: 'bool',
+    help: 'Require what -wait requires, but accept a critical instance whose checks were failing before the deployment, and were not edited.',
   },
 ]
 
@@ -46,7 +57,7 @@ export const command: CliCommand = {
   ],
   examples: [
     ['muster status', 'on any machine'],
-    ["muster status -revision=4f2a91c -node='web-*' -wait=2m", 'after a deployment'],
+    ["muster status -revision=4f2a91c -node='web-*' -wait=2m -ignore-earlier-failures", 'after a deployment'],
     ['muster status -format=json', 'with the names of all affected nodes'],
   ],
   flags: [...ownFlags, formatFlag, ...clientFlags, ...serverFlags.filter(({ name }) => name === 'datacenter')],
@@ -55,11 +66,13 @@ export const command: CliCommand = {
   async run(flags, io) {
     const isJson = wantsJson(flags)
     const waitMs = waitTime(flags)
+    const ignoresEarlierFailures = flagIsSet(flags, 'ignore-earlier-failures')
     const query = {
-      node: flags.values.get('node'),
-      service: flags.values.get('service'),
-      revision: flagValue(flags, 'revision'),
-      settled: waitMs === undefined ? undefined : 'true',
+      'node': flags.values.get('node'),
+      'service': flags.values.get('service'),
+      'revision': flagValue(flags, 'revision'),
+      'settled': waitMs === undefined && !ignoresEarlierFailures ? undefined : 'true',
+      'ignore-earlier-failures': ignoresEarlierFailures ? 'true' : undefined,
     }
     const client = await ApiClient.connect(flags, io)
     const request = (signal?: AbortSignal): Promise<FleetStatus> => requestStatus(client, query, signal)
@@ -82,12 +95,14 @@ async function requestStatus(client: ApiClient, query: ApiQuery, signal?: AbortS
       hint: 'this command requires muster 0.5.0 or later on both the agent and its server',
     })
   if (response.status !== 200) throw unexpected(response)
-  const status = JSON.parse(response.body) as Omit<FleetStatus, 'Revisions' | 'Unmet'> & Partial<FleetStatus>
+  const status = JSON.parse(response.body) as Omit<FleetStatus, 'Revisions' | 'Unmet' | 'Unverified'>
+    & Partial<FleetStatus>
   // A server of 0.5.0 ignores the parameters, and would report on something else than was requested.
   if (status.Unmet === undefined && Object.values(query).some(value => value !== undefined))
     throw new MusterError('CLI_ANSWER', 'the server does not support -revision, -wait, -node and -service', {
       status: 404,
       hint: 'upgrade the servers to muster 0.6.0 or later',
     })
-  return { ...status, Revisions: status.Revisions ?? [], Unmet: status.Unmet ?? [] }
+  const Unverified = status.Unverified ?? (query.settled === undefined ? [] : [oldServer])
+  return { ...status, Revisions: status.Revisions ?? [], Unmet: status.Unmet ?? [], Unverified }
 }

@@ -14,7 +14,7 @@ const labelWidth = 10
  * the servers and the backups.
  */
 export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = false): string {
-  const { Summary, Agents, Revisions, Unmet, Problems, Services, Time } = status
+  const { Summary, Agents, Revisions, Unmet, Unverified, Problems, Services, Time } = status
   const room = Math.max(30, width - labelWidth)
   const sentence = (text: string): readonly string[] => wrap(printable(text), room)
   const more = (all: number): readonly string[] =>
@@ -42,6 +42,7 @@ export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = 
   const sections = {
     Revision: Summary.Revision === undefined ? [] : [...sentence(Summary.Revision), ...rows(revisions)],
     Unmet: [...unmet.slice(0, maxRows).map(groupText).flatMap(sentence), ...more(unmet.length)],
+    Unverified: Unverified.length === 0 ? [] : ['a deployment may have broken these unnoticed:', ...rows(Unverified)],
     Servers: isNarrowed ? [] : sentence(Summary.Servers),
     Agents: [...sentence(Summary.Agents), ...rows([...Agents.Unknown, ...left])],
     Files: [...sentence(Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
@@ -53,7 +54,9 @@ export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = 
     Backups: isNarrowed ? [] : sentence(Summary.Backups),
   }
   return Object.entries(sections)
-    .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
+    .flatMap(([label, lines]) =>
+      lines.map((line, at) => `${(at === 0 ? `${label} ` : '').padEnd(labelWidth)}${line}\n`),
+    )
     .join('')
 }
 
@@ -68,6 +71,32 @@ export function firstObstacle({ Summary, Agents, Unmet, Problems, Services, Serv
   return printable(
     Unmet[0]?.Code === 'revision' && Summary.Revision !== undefined ? `${first} (${Summary.Revision})` : first,
   )
+}
+
+/** The problems of files that no amount of waiting ends. */
+const lastingCodes = [
+  'config-error',
+  'config-warning',
+  'config-overridden',
+  'restart-required',
+  'sync-denied',
+  'template-failed',
+  'declared-rejected',
+  'declared-unreadable',
+  'acl-unapplied',
+]
+
+/** One line for each obstacle that somebody has to fix. */
+export function lastingObstacles({ Unmet, Problems, Agents }: FleetStatus): readonly string[] {
+  const hasUnmetWatch = Unmet.some(({ Code }) => Code === 'watch')
+  const problems = Problems.filter(
+    ({ AffectsFiles, Code }) =>
+      (AffectsFiles && lastingCodes.includes(Code)) || (Code === 'watch-failed' && hasUnmetWatch),
+  )
+  const unknown = Agents.Unknown.filter(({ Code }) =>
+    ['denied', 'node-denied', 'old-release', 'no-revisions'].includes(Code),
+  )
+  return [...problems, ...unknown].map(group => printable(groupText(group)))
 }
 
 const groupText = ({ Nodes, Message }: AgentGroup): string =>

@@ -3,13 +3,14 @@ import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import type { Io } from '../output/io.js'
-import { firstObstacle } from './lines.js'
+import { firstObstacle, lastingObstacles } from './lines.js'
 
 /** The pause between requests is at least as long as a request takes, so that jobs cannot saturate a server. */
 const minPauseMs = 200
 /** How long a request may take. A server waits up to three seconds for the other servers. */
 const requestTimeoutMs = 10_000
 const progressIntervalMs = 1000
+const maxAnnounced = 20
 
 /** A deployment may restart the agent or a server. */
 const isTransient = (error: unknown): boolean =>
@@ -30,6 +31,7 @@ export async function waitForStatus(
   const deadline = clock.monotonic() + waitMs
   let status: FleetStatus | undefined
   let shown = { obstacle: '', at: -Infinity }
+  const announced = new Set<string>()
   for (;;) {
     const startedAt = clock.monotonic()
     let obstacle: string
@@ -45,6 +47,11 @@ export async function waitForStatus(
     if (now >= deadline && status !== undefined) {
       io.err(`Timed out while waiting: ${obstacle}\n`)
       return status
+    }
+    for (const text of status === undefined ? [] : lastingObstacles(status)) {
+      if (announced.has(text) || announced.size === maxAnnounced) continue
+      announced.add(text)
+      io.err(`Waiting for a fix: ${text}\n`)
     }
     if (io.width !== undefined && obstacle !== shown.obstacle && now - shown.at >= progressIntervalMs) {
       io.err(`Waiting: ${obstacle}\n`)

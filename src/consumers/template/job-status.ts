@@ -2,6 +2,7 @@ import type { DeclaredTemplate } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { GuardedText, TemplateStatus } from '../../model/consumers/templates.js'
+import { Backlog } from './backlog.js'
 import type { CommandResult } from './rounds.js'
 import { originOf } from './compile.js'
 import { commandHint } from './privilege-hint.js'
@@ -17,6 +18,7 @@ export interface StatusDeps {
 
 /** Records what happens to one template, and logs each change. */
 export class JobStatus {
+  readonly backlog = new Backlog()
   readonly #destination: string
   readonly #deps: StatusDeps
   #failure: RenderFailure | undefined
@@ -70,6 +72,7 @@ export class JobStatus {
     this.#failure = failure
     this.#waitingFor = waitingFor
     this.#filtered = filtered
+    this.backlog.renderEnded(this.#isCommandPending)
     onEvent('status', destination)
   }
 
@@ -96,6 +99,7 @@ export class JobStatus {
     else log.info('template command succeeded', { destination: this.#destination, ...(output !== '' && { output }) })
     this.#lastCommand = result
     this.#isCommandPending = !isSettled
+    this.backlog.commandEnded()
     onEvent('status', this.#destination)
   }
 

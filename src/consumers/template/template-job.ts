@@ -110,6 +110,11 @@ export class TemplateJob {
     return (this.#pass ?? this.#sourceTimer) !== undefined || !this.#isCurrent || this.status.isCommandPending
   }
 
+  /** When the oldest change of its data arrived that has not taken effect; Infinity if there is none. */
+  get behindSince(): number {
+    return this.#status.backlog.oldest
+  }
+
   /** The text that is in use, as a byte string. */
   get sourceBytes(): string | undefined {
     return this.#source.compiled?.bytes
@@ -145,6 +150,7 @@ export class TemplateJob {
   #onChange(): void {
     const { clock } = this.#deps
     const { wait } = this.declared.definition
+    this.#status.backlog.changed(clock.monotonic())
     if (wait === undefined || wait.min === 0 || !this.#status.hasRendered) {
       this.schedule()
       return
@@ -183,6 +189,7 @@ export class TemplateJob {
   async #render(): Promise<void> {
     this.#isDue = false
     this.#changedAt = undefined
+    this.#status.backlog.renderStarted()
     this.#timer?.cancel()
     if (this.#isSourceDue) await this.#compile()
     const { compiled, error } = this.#source

@@ -70,6 +70,13 @@ export class Templates {
     return [...this.#jobs.values()].some(job => job.isPending)
   }
 
+  /** For how many milliseconds a change of data has waited for a render or a command. Undefined without templates. */
+  get lagMs(): number | undefined {
+    if (this.#jobs.size === 0) return undefined
+    const now = this.#deps.clock.monotonic()
+    return [...this.#jobs.values()].reduce((lag, job) => Math.max(lag, now - job.behindSince), 0)
+  }
+
   statuses(): readonly TemplateStatus[] {
     return [...this.#jobs.values()].map(job => job.status)
   }

@@ -96,6 +96,7 @@ export function watchPlan(declared: DeclaredWatch): WatchPlan {
     label:
       `${type} ${written.key ?? written.prefix ?? written.service ?? written.name ?? written.service_id ?? ''}`.trim()
       + ` (${fileAndLine(declared.origin)})`,
+    position: fileAndLine(declared.origin),
     query,
     handler,
   }

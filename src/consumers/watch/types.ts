@@ -44,6 +44,8 @@ export interface WatchPlan {
   readonly identity: string
   /** For logs: `service web (conf/web.json:7)`. */
   readonly label: string
+  /** `conf/web.json:7` */
+  readonly position: string
   readonly query: WatchQuery
   readonly handler: WatchHandler
 }

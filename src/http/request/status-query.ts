@@ -26,10 +26,13 @@ export function readStatusQuery(query: RequestQuery): StatusQuery {
       'invalid revision',
       `specify one line of 1 to ${maxRevisionLength} characters, as in the REVISION file`,
     )
+  const flag = (name: string): boolean => query.flag(name, `invalid value for ${name}: use true or false`)
+  const ignoresEarlierFailures = flag('ignore-earlier-failures')
   return {
     nodes,
     services: query.all('service'),
     revision,
-    isSettled: query.flag('settled', 'invalid value for settled: use true or false'),
+    isSettled: flag('settled') || ignoresEarlierFailures,
+    ignoresEarlierFailures,
   }
 }

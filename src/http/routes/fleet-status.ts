@@ -18,10 +18,12 @@ export const fleetStatusRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'The servers, agents, problems, services and backups of the datacenter; [Fleet status](../fleet-status.md) has the fields. The response is 200 whatever the `State` is, and needs no leader.',
       parameters: {
-        node: 'Only this agent, or those that match a pattern with `*` and `?`. May be repeated.',
-        service: 'Only the instances of this service and, without `node`, their agents. May be repeated.',
-        revision: 'Require that the selected agents run this revision.',
-        settled: 'Require what `muster status -wait` waits for. The request does not block.',
+        'node': 'Only this agent, or those that match a pattern with `*` and `?`. May be repeated.',
+        'service': 'Only the instances of this service and, without `node`, their agents. May be repeated.',
+        'revision': 'Require that the selected agents run this revision.',
+        'settled': 'Require what `muster status -wait` waits for. The request does not block.',
+        'ignore-earlier-failures':
+          'Like `settled`, but a critical instance counts only if one of its checks is suspect.',
       },
       requires: 'nothing',
       filtersBy: ['agent', 'node', 'service', 'key', 'query', 'secrets'],

@@ -172,7 +172,8 @@ class Run {
     // A container that was found late, or a service that was reaped, may have made a file valid or invalid.
     for (let i = 0; i < 10 && this.#agent.lastReload.removalsWait.length > 0; i++) await this.wait(1000)
     // A check that has just been added reaches the catalog with its first result.
-    const isWaiting = () => this.#agent.unsuccessfulChecks().some(({ hasRun }) => !hasRun)
+    const isWaiting = () =>
+      this.#agent.observeChecks()?.some(({ kind, runs }) => kind !== 'ttl' && runs.latestAt === -Infinity)
     for (let i = 0; i < 10 && isWaiting(); i++) await this.wait(1000)
     this.#pending.push(this.#snapshot())
     this.#verify()

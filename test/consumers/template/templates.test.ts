@@ -248,3 +248,21 @@ t.test('the reported status of a failing template contains no part of a secret',
     t.notMatch(JSON.stringify(secrets.maskAll(status)), 'QZXJ', name)
   }
 })
+
+t.test('a change of data lags until its render and its command have finished', async t => {
+  const rig = new Rig(t)
+  t.equal(rig.templates.lagMs, undefined)
+  rig.api.setKey('a', 'one')
+  const command = 'until [ -e $DIR/$(cat $DIR/out) ]; do sleep 0.02; done'
+  fs.writeFileSync(rig.path('one'), '')
+  rig.declare({ out: { contents: '{{key "a"}}', command }, slow: { contents: '{{keyOrDefault "b" ""}}', wait: '1h' } })
+  await until('the templates are rendered', () => !rig.templates.isPending)
+  t.equal(rig.templates.lagMs, 0)
+  rig.api.setKey('a', 'two')
+  await rig.holds('out', 'two')
+  await until('the command lags', () => (rig.templates.lagMs ?? 0) > 200)
+  fs.writeFileSync(rig.path('two'), '')
+  await until('nothing lags', () => rig.templates.lagMs === 0)
+  rig.api.setKey('b', 'x')
+  await until('the render lags', () => (rig.templates.lagMs ?? 0) > 200)
+})

@@ -1,7 +1,8 @@
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { CheckDefinition } from '../../schema/index.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
-import type { AliasSource, AliasState, AliasTarget, CheckResult, UnsuccessfulCheck } from '../../types.js'
+import { RunRecord, type Runs } from '../../../model/run-record.js'
+import type { AliasSource, AliasState, AliasTarget, CheckResult } from '../../types.js'
 import { redefine } from '../../redefine.js'
 
 /** Aliases are evaluated at this interval even without a reported change. */
@@ -10,7 +11,7 @@ const sweepIntervalMs = 60_000
 interface Alias {
   definition: CheckDefinition
   readonly target: AliasTarget
-  readonly changedAt: number
+  readonly runs: RunRecord
   last: CheckResult | undefined
 }
 
@@ -33,9 +34,8 @@ export class AliasChecks {
     this.#report = report
   }
 
-  start(definition: CheckDefinition, target: AliasTarget, isRestored: boolean): void {
-    const changedAt = isRestored ? -Infinity : this.#clock.monotonic()
-    this.#checks.set(definition.id, { definition, target, changedAt, last: undefined })
+  start(definition: CheckDefinition, target: AliasTarget): void {
+    this.#checks.set(definition.id, { definition, target, runs: new RunRecord(), last: undefined })
     this.#subscription ??= this.#source.onChange(() => {
       this.#scheduleRound()
     })
@@ -51,12 +51,12 @@ export class AliasChecks {
     if (this.#checks.delete(id) && this.#checks.size === 0) this.close()
   }
 
-  /** An alias of a drained target cannot pass, so any result counts as an earlier success. */
-  unsuccessful(): readonly UnsuccessfulCheck[] {
-    return [...this.#checks].flatMap(([id, { changedAt, last }]) => {
-      const hasRun = last !== undefined
-      return hasRun && last.status !== 'critical' ? [] : { id, changedAt, hasRun, hasPassed: hasRun }
-    })
+  runsOf(id: string): Runs | undefined {
+    return this.#checks.get(id)?.runs
+  }
+
+  rerun(): void {
+    if (this.#checks.size > 0) this.#scheduleRound()
   }
 
   close(): void {
@@ -89,6 +89,7 @@ export class AliasChecks {
       const state = this.#source.statusOf(check.target, id)
       if (state === 'unknown') continue
       const result = aliasResult(id, check.target, state, check.definition.outputMaxSize)
+      check.runs.add(this.#clock.monotonic(), result.status !== 'critical')
       if (check.last?.status === result.status && check.last.output === result.output) continue
       check.last = result
       this.#report(check.definition, result)

@@ -1,6 +1,7 @@
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import type { CheckStatus } from '../../../model/catalog/health.js'
+import { RunRecord, type Runs } from '../../../model/run-record.js'
 import type { CheckDefinition } from '../../schema/index.js'
 import type { Scheduled } from '../../due-heap.js'
 import { Schedule } from '../../schedule.js'
@@ -16,6 +17,7 @@ class TtlCheck implements Scheduled {
   heapIndex = -1
   definition: CheckDefinition
   readonly ttl: number
+  readonly runs = new RunRecord()
   lastOutput: string
   constructor(definition: CheckDefinition, ttl: number, lastOutput: string) {
     this.definition = definition
@@ -75,7 +77,12 @@ export class TtlChecks {
     }
     check.lastOutput = firstBytes(output, check.definition.outputMaxSize)
     this.#schedule.set(check, this.#clock.monotonic() + check.ttl)
+    check.runs.add(this.#clock.monotonic(), status !== 'critical')
     this.#report(check.definition, { status, output: check.lastOutput })
+  }
+
+  runsOf(id: string): Runs | undefined {
+    return this.#checks.get(id)?.runs
   }
 
   /** Returns the deadline in Unix milliseconds, or undefined if the check has expired or does not exist. */

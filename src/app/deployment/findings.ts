@@ -1,0 +1,54 @@
+import { maxDeploymentEntries, type Finding, type Findings, type FindingState } from '../../fleet/index.js'
+import type { ObservedCheck } from '../../model/observed-check.js'
+import type { Suspicion } from './suspects.js'
+
+/** What one check says about a deployment; undefined if it has nothing against it. */
+export function stateOf(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
+  const state = check.kind === 'ttl' ? ttlState(check, suspicion) : polledState(check, suspicion)
+  return state !== undefined && check.isInMaintenance ? 'maintenance' : state
+}
+
+function ttlState({ isCritical, runs }: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
+  if (suspicion === undefined) return isCritical ? 'failed-earlier' : undefined
+  if (isCritical && runs.failingSince !== undefined) return 'failed'
+  if (isCritical || suspicion.reason === 'renamed') return 'awaits-report'
+  return suspicion.reason === 'added' ? 'unreported' : undefined
+}
+
+function polledState({ kind, runs }: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
+  // An unchanged watch is no part of the deployment.
+  if (suspicion === undefined && kind === 'watch') return undefined
+  if (runs.latestAt === -Infinity || runs.latestAt < (suspicion?.since ?? -Infinity)) return 'not-run'
+  if (suspicion !== undefined) return kind === 'tag' ? 'tag-lost' : 'failed'
+  return runs.failingSince === undefined || kind === 'tag' ? undefined : 'failed-earlier'
+}
+
+const unverifiedStates: readonly FindingState[] = ['maintenance', 'failed-earlier', 'unreported']
+
+/** Summarizes the states of checks for a report. */
+export function findingsOf(
+  checks: readonly ObservedCheck[],
+  suspicionOf: (key: string) => Suspicion | undefined,
+): Findings {
+  const distinct = new Map<string, Finding>()
+  for (const check of checks) {
+    const state = stateOf(check, suspicionOf(check.key))
+    if (state === undefined) continue
+    const { id, service, node = '' } = check
+    const kind = check.kind === 'tag' || check.kind === 'watch' ? check.kind : 'check'
+    const group = [state, kind, node, service, state === 'tag-lost' ? id : ''].join('\0')
+    if (!distinct.has(group)) distinct.set(group, { state, kind, id, service, node })
+  }
+  const all = [...distinct.values()]
+  const isUnverified = ({ state }: Finding): boolean => unverifiedStates.includes(state)
+  return { suspects: bounded(all.filter(one => !isUnverified(one))), unverified: bounded(all.filter(isUnverified)) }
+}
+
+/** Failures come first. The last entry stands for all that do not fit, and so counts for every service. */
+function bounded(findings: readonly Finding[]): readonly Finding[] {
+  const sorted = findings.toSorted((a, b) => Number(b.state === 'failed') - Number(a.state === 'failed'))
+  const [firstOfRest, ...others] = sorted.slice(maxDeploymentEntries - 1)
+  if (firstOfRest === undefined || others.length === 0) return sorted
+  const rest: Finding = { state: firstOfRest.state, kind: 'check', id: '', service: '', node: '' }
+  return [...sorted.slice(0, maxDeploymentEntries - 1), rest]
+}

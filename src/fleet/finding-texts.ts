@@ -1,0 +1,26 @@
+import type { AclAuthorizer } from '../model/acl/access.js'
+import type { Finding, FindingState } from './deployment-report.js'
+
+const stateTexts: Readonly<Record<FindingState, string>> = {
+  'not-run': 'has not run yet',
+  'failed': 'failed in its latest run',
+  'awaits-report': 'waits for a report from the application',
+  'tag-lost': 'has stopped passing',
+  'maintenance': 'has not succeeded, and is in maintenance mode',
+  'failed-earlier': 'was already failing',
+  'unreported': 'is new, and has had no report yet',
+}
+
+function subjectOf({ kind, id, service, node }: Finding, authorizer: AclAuthorizer): string {
+  const mayRead =
+    (service === '' || authorizer.allows('service', 'read', service))
+    && (node === '' || authorizer.allows('node', 'read', node))
+  if (id === '' || !mayRead) return 'a check'
+  if (kind === 'watch') return `the handler of the watch at ${id}`
+  if (kind === 'tag') return `the check of the tag ${JSON.stringify(id)} of service ${JSON.stringify(service)}`
+  return `check ${JSON.stringify(id)}`
+}
+
+/** A check that the caller may not read is described without its name. */
+export const findingText = (finding: Finding, authorizer: AclAuthorizer): string =>
+  `${subjectOf(finding, authorizer)} ${stateTexts[finding.state]}`

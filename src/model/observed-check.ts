@@ -1,0 +1,20 @@
+import type { Runs } from './run-record.js'
+
+/** Something whose results show whether a deployment works: a check, the check of a tag, or the handler of a watch. */
+export interface ObservedCheck {
+  /** Stays the same across restarts, and if the check is only renumbered. It contains no secret. */
+  readonly key: string
+  /** Changes with an edit, unless the key does. */
+  readonly version?: string
+  /** `polled` includes aliases. No commit declares a check of the kind `container`. */
+  readonly kind: 'polled' | 'ttl' | 'tag' | 'watch' | 'container'
+  /** The check's ID, the tag, or the position of the watch. */
+  readonly id: string
+  /** The name of its service; '' for none. */
+  readonly service: string
+  /** Set for a check of an external node. */
+  readonly node?: string
+  readonly runs: Runs
+  readonly isCritical: boolean
+  readonly isInMaintenance: boolean
+}

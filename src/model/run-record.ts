@@ -1,0 +1,22 @@
+/** When the runs of a check or a watch handler began, in monotonic ms. -Infinity means never. */
+export interface Runs {
+  /** Of the latest run that has finished. */
+  readonly latestAt: number
+  readonly succeededAt: number
+  /** Of the first failure since the last success. Undefined unless the latest run has failed. */
+  readonly failingSince: number | undefined
+}
+
+export class RunRecord implements Runs {
+  latestAt = -Infinity
+  succeededAt = -Infinity
+  failingSince: number | undefined
+
+  add(startedAt: number, hasSucceeded: boolean): void {
+    this.latestAt = startedAt
+    if (hasSucceeded) this.succeededAt = startedAt
+    this.failingSince = hasSucceeded ? undefined : (this.failingSince ?? startedAt)
+  }
+}
+
+export const noRuns: Runs = new RunRecord()
