@@ -188,6 +188,22 @@ tests:
             exp_annotations:
               summary: 'the advisory check disk of n1 fails'
               runbook: docs/troubleshooting.md#musteradvisorycheckfailing
+  # A deployment misses machine b. In the other datacenter, it reaches both machines.
+  - interval: 1m
+    input_series:
+      - { series: 'consul_config_revision{job="dc1", instance="a", revision="new"}', values: '1x90' }
+      - { series: 'consul_config_revision{job="dc1", instance="b", revision="old"}', values: '1x90' }
+      - { series: 'consul_config_revision{job="dc2", instance="a", revision="new"}', values: '1x90' }
+      - { series: 'consul_config_revision{job="dc2", instance="b", revision="old"}', values: '1x30 stale' }
+      - { series: 'consul_config_revision{job="dc2", instance="b", revision="new"}', values: '_x31 1x59' }
+    alert_rule_test:
+      - eval_time: 80m
+        alertname: MusterRevisionsDiffer
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dc1 }
+            exp_annotations:
+              summary: 'the agents run 2 different revisions; "muster status" lists them'
+              runbook: docs/troubleshooting.md#musterrevisionsdiffer
   - interval: 1m
     input_series:
       - {

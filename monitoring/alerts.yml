@@ -107,6 +107,13 @@ groups:
         annotations:
           summary: 'the advisory check {{ $labels.check }} of {{ $labels.node }} fails'
           runbook: docs/troubleshooting.md#musteradvisorycheckfailing
+      - alert: MusterRevisionsDiffer
+        expr: count by (job) (count by (job, revision) (consul_config_revision)) > 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'the agents run {{ $value }} different revisions; "muster status" lists them'
+          runbook: docs/troubleshooting.md#musterrevisionsdiffer
       - alert: MusterServiceDown
         expr: max by (job, service_name) (consul_catalog_service_healthy_instances) == 0
         for: 1m
