@@ -1,0 +1,115 @@
+import { addTo } from '../../../lib/data/grouped.js'
+import { compareText } from '../../../lib/text/text-order.js'
+
+/** What a commit does to one host. A change has the same name on all hosts, such as `service web`. */
+export interface HostChanges {
+  readonly host: string
+  /** What the commit adds or edits, other than declared data. */
+  readonly edits: readonly string[]
+  /** What the host no longer has at all. */
+  readonly removals: readonly string[]
+  /** The services of which the host gets its first instance. */
+  readonly gains: readonly string[]
+  /** The services of which the host loses its last instance. */
+  readonly losses: readonly string[]
+  readonly changesData: boolean
+}
+
+/** Hosts that must share a stage: either all whose declared data changes, or any other single host. */
+export interface Batch extends Omit<HostChanges, 'host'> {
+  readonly hosts: readonly string[]
+}
+
+/** A batch that loses a service, and a batch that has yet to gain it. */
+interface Wait {
+  readonly loser: Batch
+  readonly service: string
+  readonly gainer: Batch
+}
+
+/**
+ * Orders the hosts so that one that gains a service precedes one that loses it, wherever that is possible. Declared
+ * data comes as late as it can, because it affects the whole datacenter at once. Other ties are alphabetical, so that
+ * the fix for a failed deployment reaches the same host first.
+ */
+export function orderedBatches(hosts: readonly HostChanges[]): readonly Batch[] {
+  const pending = new PendingBatches(batchesOf(hosts))
+  const order: Batch[] = []
+  for (let next = pending.shift(); next !== undefined; next = pending.shift()) order.push(next)
+  return order
+}
+
+function batchesOf(hosts: readonly HostChanges[]): readonly Batch[] {
+  const sorted = hosts.toSorted((a, b) => compareText(a.host, b.host))
+  const singles = sorted.filter(one => !one.changesData).map(one => [one])
+  return [...singles, sorted.filter(one => one.changesData)]
+    .filter(members => members.length > 0)
+    .map(members => ({
+      hosts: members.map(one => one.host),
+      edits: members.flatMap(one => one.edits),
+      removals: members.flatMap(one => one.removals),
+      gains: members.flatMap(one => one.gains),
+      losses: members.flatMap(one => one.losses),
+      changesData: members.some(one => one.changesData),
+    }))
+}
+
+class PendingBatches {
+  readonly #batches: Batch[]
+  /** By service, the pending batches that gain it. */
+  readonly #gainers = new Map<string, Batch[]>()
+  /** The services that a batch loses, and for whose gainers it may still have to wait. */
+  readonly #awaited: ReadonlyMap<Batch, Set<string>>
+  /** The services that an earlier batch has gained. */
+  readonly #gained = new Set<string>()
+
+  constructor(batches: readonly Batch[]) {
+    this.#batches = [...batches]
+    this.#awaited = new Map(batches.map(batch => [batch, new Set(batch.losses)]))
+    for (const batch of batches) for (const service of new Set(batch.gains)) addTo(this.#gainers, service, batch)
+  }
+
+  /** Removes and returns the batch that goes next. */
+  shift(): Batch | undefined {
+    for (let first = this.#batches[0]; first !== undefined; first = this.#batches[0]) {
+      const next = this.#batches.find(one => !one.changesData && !this.#waitOf(one)) ?? this.#unblock(first)
+      if (next === undefined) continue
+      this.#batches.splice(this.#batches.indexOf(next), 1)
+      for (const service of new Set(next.gains)) {
+        const gainers = this.#gainers.get(service) ?? []
+        gainers.splice(gainers.indexOf(next), 1)
+        this.#gained.add(service)
+      }
+      return next
+    }
+    return undefined
+  }
+
+  #waitOf(loser: Batch): Wait | undefined {
+    const awaited = this.#awaited.get(loser) ?? new Set()
+    for (const service of awaited) {
+      const gainer = this.#gainers.get(service)?.find(one => one !== loser)
+      if (gainer !== undefined) return { loser, service, gainer }
+      awaited.delete(service)
+    }
+    return undefined
+  }
+
+  /** Returns the batch that `start` waits for in the end. If the waits form a cycle, cancels one of them instead. */
+  #unblock(start: Batch): Batch | undefined {
+    const waits = new Map<Batch, Wait>()
+    let batch = start
+    while (!waits.has(batch)) {
+      const wait = this.#waitOf(batch)
+      if (wait === undefined) return batch
+      waits.set(batch, wait)
+      batch = wait.gainer
+    }
+    const onCycle = new Set([...waits.keys()].slice([...waits.keys()].indexOf(batch)))
+    const cycle = this.#batches.filter(one => onCycle.has(one)).flatMap(one => waits.get(one) ?? [])
+    // A service that already has a new instance stays in DNS.
+    const cancelled = cycle.find(({ service }) => this.#gained.has(service)) ?? cycle[0]
+    if (cancelled !== undefined) this.#awaited.get(cancelled.loser)?.delete(cancelled.service)
+    return undefined
+  }
+}
