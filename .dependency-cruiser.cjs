@@ -117,7 +117,7 @@ const subfolders = {
     'decide': ['.', 'read', 'complete', 'combine', 'disk', 'resolve', 'private'],
     'resolve': ['.', 'read', 'complete', 'combine'],
     'report': ['.'],
-    'plan': ['.', 'read', 'combine', 'export'],
+    'plan': ['.', 'read', 'complete', 'combine', 'export'],
     'private': ['.', 'read'],
   },
 };

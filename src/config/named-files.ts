@@ -9,7 +9,7 @@ export type NamingContent = Pick<ConfigContent, 'file' | 'written' | 'referenced
 
 /** A file may be any word of these, as in `sh check.sh` or `--config=check.yml`. */
 const formsWithWords: ReadonlySet<ValueForm> = new Set(['args', 'command', 'join', 'listener'])
-const wordsOf = (line: string): readonly string[] => [
+export const wordsOf = (line: string): readonly string[] => [
   line,
   ...line.split(/["']/),
   ...line.split(/unix:\/\/|[\s"'=;&|<>()`]+/),

@@ -45,6 +45,10 @@ export interface ChangeReport {
   readonly SettingValues?: readonly (OnHosts & { readonly Key: string; readonly Old: unknown; readonly New: unknown })[]
   /** All machines that `plan -hosts` has compared. */
   readonly Hosts?: readonly string[]
+  /** The services that lose all their instances, with the hosts that had them. Only set by `plan -hosts`. */
+  readonly LostServices?: readonly { readonly Name: string; readonly Hosts: readonly string[] }[]
+  /** The hosts of each stage of a deployment. Only set by `plan -stages`. */
+  readonly Stages?: readonly (readonly string[])[]
   /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
   /** The automatic reloads of the last minute, oldest first. Only set for reloads. */

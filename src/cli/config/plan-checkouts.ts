@@ -1,11 +1,18 @@
 import {
   compareTarget,
+  deploymentStages,
   diagnosticJson,
   expandEnvFlag,
+  hostChanges,
+  hostDifference,
   hostTargets,
+  lostServices,
   maskExpanded,
+  OtherFiles,
   restartJson,
+  serviceNames,
   singleTarget,
+  stageConflicts,
   type Diagnostic,
   type PlanTarget,
 } from '../../config/index.js'
@@ -32,15 +39,26 @@ export async function planOfCheckouts(
   io: Io,
 ): Promise<ChangeReport> {
   const [hosts, shared = []] = [flagValue(flags, 'hosts'), flags.values.get('shared')]
-  if (hosts === undefined && shared.length > 0)
-    throw new MusterError('USAGE', '-shared requires -hosts', {
+  const wantsStages = flagIsSet(flags, 'stages')
+  if (hosts === undefined && (shared.length > 0 || wantsStages))
+    throw new MusterError('USAGE', `${wantsStages ? '-stages' : '-shared'} requires -hosts`, {
       hint: 'add -hosts=DIR, where DIR has a subdirectory for each machine',
     })
   const whole = singleTarget(oldPath, newPath)
   const { targets, diagnostics } =
-    hosts === undefined ? { targets: [whole], diagnostics: [] } : hostTargets(whole, hosts, shared)
+    hosts === undefined
+      ? { targets: [whole], diagnostics: [] }
+      : hostTargets(whole, hosts, shared, { mayBeEmpty: wantsStages })
+  const otherFiles = wantsStages ? new OtherFiles() : undefined
   const plans = []
-  for (const target of targets) plans.push(await planOf(target, expansionOf(flags, io)))
+  for (const target of targets) plans.push(await planOf(target, expansionOf(flags, io), otherFiles))
+  const ofOld = mergeDiagnostics(plans.flatMap(plan => plan.ofOld))
+  const ofNew = mergeDiagnostics(plans.flatMap(plan => plan.ofNew))
+  // An invalid file may hold the instances that seem to be lost.
+  const isValid = ofNew.every(({ severity }) => severity !== 'error')
+  const lost = isValid ? lostServices(new Map(plans.map(({ host = '', services }) => [host, services]))) : []
+  const changesByHost = isValid ? hostChanges(plans.flatMap(({ difference }) => difference ?? [])) : []
+  const stages = deploymentStages(changesByHost)
   const settings = mergeRows(plans.map(plan => [plan.host, plan.settings]))
   return {
     Outcome: 'planned',
@@ -51,17 +69,26 @@ export async function planOfCheckouts(
     NeedsRestart: settings.flatMap(([one, on]) => (one.needsRestart ? { ...restartJson(one), ...on } : [])),
     Diagnostics: [
       ...diagnostics,
-      ...mergeDiagnostics(plans.flatMap(({ ofOld }) => ofOld)),
-      ...mergeDiagnostics(plans.flatMap(({ ofNew }) => ofNew)),
+      // No error in OLD may prevent the deployment of its fix.
+      ...(wantsStages ? ofOld.map(asWarning) : ofOld),
+      ...ofNew,
+      ...stageConflicts(changesByHost, stages),
     ].map(one => diagnosticJson(withRootAdvice(one))),
     SettingValues: settings.map(([{ key, running, written }, on]) => ({ Key: key, Old: running, New: written, ...on })),
+    ...(hosts !== undefined && { LostServices: lost.map(([Name, Hosts]) => ({ Name, Hosts })) }),
+    ...(wantsStages && { Stages: stages }),
   }
 }
 
-/** Retains nothing of the loaded files, since there may be thousands of hosts. */
-async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf>) {
+const asWarning = (diagnostic: Diagnostic): Diagnostic => ({ ...diagnostic, severity: 'warning' })
+
+/**
+ * Retains nothing of the loaded files, since there may be thousands of hosts.
+ * @param otherFiles only for -stages
+ */
+async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf>, otherFiles: OtherFiles | undefined) {
   const { host, before, after } = target
-  const { changes, settings, oldDiagnostics, validation, secrets } = compareTarget(target, options)
+  const { changes, settings, comparison, oldDiagnostics, validation, secrets } = compareTarget(target, options)
   const diagnostics = maskExpanded(await allDiagnostics(validation, after.paths), secrets).map(one =>
     host === undefined && suggestsLayout(one) ? { ...one, hint: layoutHint } : one,
   )
@@ -69,6 +96,8 @@ async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf
     host,
     changes,
     settings,
+    services: serviceNames(comparison),
+    difference: otherFiles && after.paths.length > 0 ? hostDifference(target, comparison, otherFiles) : undefined,
     ofOld: before.paths.slice(-1).map(own => ({ own, diagnostics: oldDiagnostics })),
     ofNew: after.paths.slice(-1).map(own => ({ own, diagnostics })),
   }

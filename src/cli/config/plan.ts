@@ -34,6 +34,11 @@ const layoutFlags: readonly FlagSpec[] = [
     placeholder: 'PATH',
     help: "with -hosts, load this file or directory before each host's own; PATH is relative to OLD and NEW",
   },
+  {
+    name: 'stages',
+    type: 'bool',
+    help: 'with -hosts, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
+  },
 ]
 
 /** If a change applies to all hosts, and they are more than this, the text does not name them. */
@@ -56,13 +61,14 @@ export const command: CliCommand = {
   description:
     'With two directories, shows what changes from the configuration in OLD to the one in NEW, without an agent. Otherwise shows what a reload of the agent would change, without applying it, and for a template also the diff of its output. The marks are + added, ~ changed and - removed, each with the file and line that declares it.',
   exits: [
-    [0, 'no changes'],
+    [0, 'no changes, or -stages has printed the order'],
     [1, 'the files have errors, or the request to the agent failed'],
     [2, 'something would change'],
   ],
   examples: [
     ['muster plan base/conf conf', 'what a pull request changes'],
     ['muster plan -shared=common -hosts=hosts old new', 'two checkouts with a directory for each machine'],
+    ['muster plan -shared=common -hosts=hosts -stages old new', 'the order in which to deploy to those machines'],
     ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
     ['muster plan -format=json', 'for scripts'],
   ],
@@ -73,10 +79,19 @@ export const command: CliCommand = {
     const hasPaths = flags.positional.length > 0 || layoutFlags.some(({ name }) => flags.values.has(name))
     const report = fromAnyRelease(await (hasPaths ? planOfPaths : planOfAgent)(flags, io))
     const hasErrors = report.Diagnostics.some(({ Severity }) => Severity === 'error')
+    if (report.Stages !== undefined) {
+      for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
+      if (hasErrors) return 1
+      io.err(lostServiceLines(report))
+      if (json) printJson(io, report)
+      else for (const hosts of report.Stages) io.out(`${printable(hosts.join(' '))}\n`)
+      return 0
+    }
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
       io.out((report.Hosts === undefined ? changeLines : linesByHosts)(report, io.color))
+      io.out(lostServiceLines(report))
       io.err(hiddenChangesNote(report))
       for (const preview of report.Templates ?? []) io.out(previewLines(preview))
       if (hasErrors && hasPaths) io.err('The plan is incomplete until the errors are fixed.\n')
@@ -108,7 +123,7 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
   const [oldPath = '', newPath = '', ...more] = flags.positional
   if (oldPath === '' || newPath === '' || more.length > 0)
     throw new MusterError('USAGE', 'plan compares either two directories, or an agent with its own files', {
-      hint: 'write "muster plan OLD NEW", or "muster plan" without a directory, -hosts and -shared',
+      hint: 'write "muster plan OLD NEW", or "muster plan" without a directory, -hosts, -shared and -stages',
     })
   const unused = clientFlags.find(({ name }) => flags.values.has(name))
   if (unused !== undefined)
@@ -137,6 +152,9 @@ function linesByHosts(report: ChangeReport, color: boolean): string {
     })
     .join('')
 }
+
+const lostServiceLines = ({ LostServices = [] }: ChangeReport): string =>
+  LostServices.map(({ Name }) => `Service ${printable(Name)} loses all its instances.\n`).join('')
 
 const settingsSummary = ({ SettingValues = [] }: ChangeReport): string =>
   SettingValues.length === 0 ? '' : `; ${count(SettingValues.length, 'setting')} changed`

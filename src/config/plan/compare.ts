@@ -6,13 +6,23 @@ import type { ChangeOf, DeclaredChange, Diagnostic } from '../types.js'
 import { validateLoad, type ConfigLoadOptions } from '../validate.js'
 import { digest } from './checkout-files.js'
 import { differingKeys } from './leaves.js'
-import { settingChanges } from './setting-changes.js'
+import { settingChanges, type SettingChange } from './setting-changes.js'
 import type { PlanTarget, Side } from './targets.js'
 import { valueDetails } from './value-details.js'
 import { ConfigVersion, type Input } from './version.js'
 
 type InputChange = ChangeOf<Input['definition']['kind'], Input>
-type Change = DeclaredChange | InputChange
+export type Change = DeclaredChange | InputChange
+
+/** The two configurations of one agent and their differences. Secrets are not masked. */
+export interface Comparison {
+  readonly before: ConfigVersion
+  readonly after: ConfigVersion
+  readonly applied: readonly Change[]
+  /** The removals that the agent would not apply. */
+  readonly retained: readonly Change[]
+  readonly settings: readonly SettingChange[]
+}
 
 /** Returns what an agent that runs the old configuration would change if it got the new one instead. */
 export function compareTarget(target: PlanTarget, options: ConfigLoadOptions) {
@@ -30,25 +40,34 @@ export function compareTarget(target: PlanTarget, options: ConfigLoadOptions) {
     })),
     ...inputChanges(...otherInputs(before, after)),
   ]
-  const changes = described
-    .filter(({ change }) => !isRetained(change, before, after))
-    .map(({ change, details, compared }) => {
-      const { origin } = entryOf(change)
-      return {
-        row: {
-          Op: change.op,
-          Kind: change.kind,
-          ID: secrets.mask(change.id),
-          Origin: ['host', 'file'].includes(change.kind) ? origin.file : fileAndLine(origin),
-          ...(details.length > 0 && { Details: details }),
-        },
-        /** Equal for an equal change on another host. */
-        identity: digest(JSON.stringify([change.op, change.kind, change.id, details.toSorted(), compared])),
-      }
-    })
+  const retained = new Set(described.map(({ change }) => change).filter(change => isRetained(change, before, after)))
+  const applied = described.filter(({ change }) => !retained.has(change))
+  const changes = applied.map(({ change, details, compared }) => {
+    const { origin } = entryOf(change)
+    return {
+      row: {
+        Op: change.op,
+        Kind: change.kind,
+        ID: secrets.mask(change.id),
+        Origin: ['host', 'file'].includes(change.kind) ? origin.file : fileAndLine(origin),
+        ...(details.length > 0 && { Details: details }),
+      },
+      /** Equal for an equal change on another host. */
+      identity: digest(JSON.stringify([change.op, change.kind, change.id, details.toSorted(), compared])),
+    }
+  })
+  const settings = target.after.paths.length === 0 ? [] : settingChanges(before, after)
+  const comparison: Comparison = {
+    before,
+    after,
+    applied: applied.map(({ change }) => change),
+    retained: [...retained],
+    settings,
+  }
   return {
     changes,
-    settings: target.after.paths.length === 0 ? [] : settingChanges(before, after),
+    settings,
+    comparison,
     oldDiagnostics: oldDiagnostics(target, before),
     validation: { ...validation, templates: [...validation.templates, ...after.relocatedTemplates()] },
     /** Of both configurations. */

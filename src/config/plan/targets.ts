@@ -44,6 +44,7 @@ export function hostTargets(
   { before, after }: PlanTarget,
   hosts: string,
   shared: readonly string[],
+  { mayBeEmpty = false } = {},
 ): { readonly targets: readonly PlanTarget[]; readonly diagnostics: readonly Diagnostic[] } {
   const outside = [hosts, ...shared].find(
     one => path.isAbsolute(one) || path.normalize(one).split(path.sep)[0] === '..',
@@ -63,7 +64,7 @@ export function hostTargets(
     before: { ...before, paths: oldPaths.get(host) ?? [] },
     after: { ...after, paths: newPaths.get(host) ?? [] },
   }))
-  if (targets.length === 0) throw layoutError(`${newHosts} has no subdirectory for a machine`)
+  if (targets.length === 0 && !mayBeEmpty) throw layoutError(`${newHosts} has no subdirectory for a machine`)
   const strayFiles = entriesIn(newHosts).filter(one => isConfigFile(path.basename(one)) && !isDirectory(one))
   // Without any -shared, a directory of config files next to the hosts was most likely forgotten.
   const forgotten = (shared.length > 0 ? [] : entriesIn(after.root)).filter(

@@ -134,6 +134,19 @@ export class ConfigVersion {
     })
   }
 
+  /** The absolute paths of the files and directories that keys are read from. */
+  keySources(): readonly string[] {
+    return [...this.load.declared.objects.values()].flatMap(object => this.#keySource(object)?.source.path ?? [])
+  }
+
+  #keySource({ definition, origin }: DeclaredObject) {
+    const named = keySourceOf(definition, maxValueSize)
+    if (named === undefined) return undefined
+    const written = this.#writtenText(origin, named.isDirectory ? 'directory' : 'file')
+    const found = path.isAbsolute(written) ? this.files.find(written, origin, named.isDirectory)[0] : undefined
+    return { written, source: { ...named, path: path.resolve(found ?? named.path) } }
+  }
+
   #writtenText(origin: Origin, key: string): string {
     const value = valueAt(this.#entries.get(origin)?.item, [key])
     return typeof value === 'string' ? value : ''
@@ -142,11 +155,9 @@ export class ConfigVersion {
   /** Replaces the path in an entry of `kv` with a digest of each key's file. */
   #withKeyContents(id: string, object: DeclaredObject): readonly (readonly [string, DeclaredObject])[] {
     const { definition, origin } = object
-    const named = keySourceOf(definition, maxValueSize)
+    const named = this.#keySource(object)
     if (named === undefined || (definition.kind !== 'key' && definition.kind !== 'prefix')) return [[id, object]]
-    const written = this.#writtenText(origin, named.isDirectory ? 'directory' : 'file')
-    const found = path.isAbsolute(written) ? this.files.find(written, origin, named.isDirectory)[0] : undefined
-    const source = { ...named, path: path.resolve(found ?? named.path) }
+    const { written, source } = named
     const location = path.normalize(this.files.portable(written))
     const { flags, isInitial } = definition
     const key = (name: string, value: string) =>

@@ -1,0 +1,95 @@
+// Reduces the comparison of one host to the names that decide its stage.
+import path from 'node:path'
+import { isInside } from '../../../lib/fs/paths.js'
+import type { Change, Comparison } from '../compare.js'
+import { serviceNames } from '../service-names.js'
+import type { PlanTarget } from '../targets.js'
+import { checkName, declaredData, definitionsOf, serviceName, watchName } from './definitions.js'
+import type { OtherFiles } from './other-files.js'
+
+export interface ChangedFile {
+  /** The same for files with the same path in the directories of different hosts. */
+  readonly name: string
+  /** The host's new definitions that mention the file. */
+  readonly users: readonly string[]
+  /** Also true if only an old definition mentions it, or if a key is read from it. */
+  readonly isMentioned: boolean
+}
+
+/** Which definitions a changed file affects is still open, because that depends on the other hosts. */
+export interface HostDifference {
+  readonly host: string
+  readonly edits: readonly string[]
+  readonly removals: readonly string[]
+  readonly gains: readonly string[]
+  readonly losses: readonly string[]
+  readonly files: readonly ChangedFile[]
+  /** The new definitions that start a program. */
+  readonly programs: readonly string[]
+}
+
+export function hostDifference(target: PlanTarget, comparison: Comparison, otherFiles: OtherFiles): HostDifference {
+  const { before, after, applied, settings } = comparison
+  const mask = (name: string): string => after.load.secrets.mask(name)
+  const [old, current] = [definitionsOf(before), definitionsOf(after)]
+  const currentNames = new Set(current.map(({ name }) => name))
+  const oldNames = new Set(old.map(({ name }) => name))
+  const isRemoved = (name: string): boolean => name !== declaredData && oldNames.has(name) && !currentNames.has(name)
+
+  // The plan itself finds named files anywhere in the checkout, and config files that are invalid in OLD.
+  const configFiles = new Set([before, after].flatMap(({ load, files }) => load.files.map(f => files.nameOf(f.path))))
+  const planned = applied.filter(({ kind }) => kind === 'file').map(({ id }) => id)
+  const changed = [
+    ...applied.flatMap(change => namesOf(change, comparison)),
+    ...settings.map(({ key }) => `setting ${key}`),
+    ...planned.filter(file => configFiles.has(file)).map(file => fileName(file, target)),
+  ]
+  const files = new Set([
+    ...otherFiles.changedFor(target),
+    ...planned.filter(file => !configFiles.has(file)).map(file => path.normalize(file)),
+  ])
+  const keySources = [before, after].flatMap(version => version.keySources())
+  const services = serviceNames(comparison)
+  return {
+    host: target.host ?? '',
+    edits: changed.filter(name => !isRemoved(name)).map(mask),
+    removals: changed.filter(isRemoved).map(mask),
+    gains: [...services.after].filter(name => !services.before.has(name)),
+    losses: [...services.before].filter(name => !services.after.has(name)),
+    files: [...files].map(file => {
+      const base = path.basename(file)
+      const users = current.filter(({ fileNames }) => fileNames.has(base)).map(({ name }) => mask(name))
+      const isKey = [target.before, target.after].some(({ root }) =>
+        keySources.some(source => isInside(source, path.resolve(root, file))),
+      )
+      const isMentioned = isKey || users.length > 0 || old.some(({ fileNames }) => fileNames.has(base))
+      return { name: fileName(file, target), users, isMentioned }
+    }),
+    programs: current.filter(({ startsProgram }) => startsProgram).map(({ name }) => mask(name)),
+  }
+}
+
+/** An edit has two names if it renames a service, or moves a check to another one. */
+function namesOf(change: Change, { before, after }: Comparison): readonly string[] {
+  const both = <Entry>(one: { readonly before?: Entry; readonly declared?: Entry }): readonly Entry[] =>
+    [one.before, one.declared].filter(entry => entry !== undefined)
+  if (change.kind === 'service') return both(change).map(({ definition }) => serviceName(definition))
+  if (change.kind === 'check')
+    return both(change).map(one => checkName(one.definition, (one === change.before ? before : after).load.declared))
+  if (change.kind === 'watch') {
+    // The plan does not record which watch an edited one replaces.
+    const remaining = new Set(after.load.declared.watches.map(watchName))
+    const replaced = change.op === 'change' ? before.load.declared.watches.map(watchName) : []
+    return [...both(change).map(watchName), ...replaced.filter(name => !remaining.has(name))]
+  }
+  if (change.kind === 'template' || change.kind === 'variable') return [`${change.kind} ${change.id}`]
+  return change.kind === 'host' || change.kind === 'file' ? [] : [declaredData]
+}
+
+/** `file common/check.sh`, or with a star in place of the host's name. */
+function fileName(file: string, { after: { root, paths } }: PlanTarget): string {
+  const own = path.relative(root, paths.at(-1) ?? root)
+  const normal = path.normalize(file)
+  const name = normal.startsWith(own + path.sep) ? path.join(own, '..', '*', normal.slice(own.length)) : normal
+  return `file ${name.replaceAll(path.sep, '/')}`
+}
