@@ -65,6 +65,18 @@ const cases: readonly Case[] = [
   edit('a service is added before it is removed', { a: web }, { d: web }, 'd|a b c'),
   edit('a removal does not test an edit', { a: web, ...onBoth(web) }, onBoth(service('web')), 'a|b|c d'),
   edit('hosts with declared data share a stage', {}, onBoth({ kv: [{ key: 'k', value: 'v' }] }), 'b c|a d'),
+  edit(
+    'a new key precedes the templates that may read it',
+    {},
+    { ...onBoth(template({ contents: '{{key "k"}}' })), d: { kv: [{ key: 'k', value: 'v' }] } },
+    'd|b|a c',
+  ),
+  edit(
+    'the target of a new alias comes first',
+    {},
+    { a: service('proxy', { check: { alias_node: 'c', alias_service: 'db' } }), c: service('db') },
+    'c|a|b d',
+  ),
   ['a move between files is no change', checkout({ b: web }), checkout({}, { 'hosts/b/z.json': web }), 'a b c d'],
   fileEdit('REVISION is no change', { b: web }, ['hosts/b/REVISION'], 'a b c d'),
   fileEdit(

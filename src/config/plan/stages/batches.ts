@@ -1,5 +1,6 @@
 import { addTo } from '../../../lib/data/grouped.js'
 import { compareText } from '../../../lib/text/text-order.js'
+import { declaredData, hostName } from './definitions.js'
 
 /** What a commit does to one host. A change has the same name on all hosts, such as `service web`. */
 export interface HostChanges {
@@ -12,11 +13,16 @@ export interface HostChanges {
   readonly gains: readonly string[]
   /** The services of which the host loses its last instance. */
   readonly losses: readonly string[]
+  /** The declared data and the hosts that its edited definitions read. */
+  readonly needs?: readonly string[]
   readonly changesData: boolean
 }
 
-/** Hosts that must share a stage: either all whose declared data changes, or any other single host. */
-export interface Batch extends Omit<HostChanges, 'host'> {
+/**
+ * Hosts that must share a stage: either all whose declared data changes, or any other single host. A batch waits for
+ * what it needs in the same way as for the new instances of a service, so its `gains` and `losses` include that too.
+ */
+export interface Batch extends Omit<HostChanges, 'host' | 'needs'> {
   readonly hosts: readonly string[]
 }
 
@@ -48,11 +54,16 @@ function batchesOf(hosts: readonly HostChanges[]): readonly Batch[] {
       hosts: members.map(one => one.host),
       edits: members.flatMap(one => one.edits),
       removals: members.flatMap(one => one.removals),
-      gains: members.flatMap(one => one.gains),
-      losses: members.flatMap(one => one.losses),
+      gains: members.flatMap(one => [...one.gains, ...providedBy(one)]),
+      losses: members.flatMap(one => [...one.losses, ...(one.needs ?? [])]),
       changesData: members.some(one => one.changesData),
     }))
 }
+
+const providedBy = ({ host, edits, changesData }: HostChanges): readonly string[] => [
+  ...(edits.length > 0 ? [hostName(host)] : []),
+  ...(changesData ? [declaredData] : []),
+]
 
 class PendingBatches {
   readonly #batches: Batch[]

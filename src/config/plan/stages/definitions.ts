@@ -11,6 +11,8 @@ import type { ConfigVersion } from '../version.js'
 /** The one name of all keys, queries, external nodes and ACL objects. */
 export const declaredData = 'declared data'
 
+export const hostName = (host: string): string => `host ${host.toLowerCase()}`
+
 export const serviceName = ({ name }: Pick<ServiceDefinition, 'name'>): string => `service ${name.toLowerCase()}`
 
 /** A check of a service counts as that service. If no file declares the service, only its ID is known. */
@@ -25,6 +27,8 @@ export interface Definition {
   /** The names of the files that it mentions, without directories, which differ between a checkout and a machine. */
   readonly fileNames: ReadonlySet<string>
   readonly startsProgram: boolean
+  /** What it reads: {@link declaredData}, or the result of {@link hostName}. */
+  readonly reads?: readonly string[]
 }
 
 /** Includes the settings that name a file. Several definitions may have the same name. */
@@ -35,11 +39,12 @@ export function definitionsOf({ load: { declared, contents } }: ConfigVersion): 
     ...[...checks.values()].map(({ definition }) => ofChecks(checkName(definition, declared), [definition])),
     ...[...templates].map(([id, { definition }]) => {
       const { source, contents: text, check, command } = definition
-      return defined(`template ${id}`, [source, text, check, command], check.length + command.length > 0)
+      const template = defined(`template ${id}`, [source, text, check, command], check.length + command.length > 0)
+      return { ...template, reads: [declaredData] }
     }),
     ...watches.map(watch => {
       const { args, handler, handler_type: type } = watch.written
-      return defined(watchName(watch), [args, handler], type !== 'http')
+      return { ...defined(watchName(watch), [args, handler], type !== 'http'), reads: [declaredData] }
     }),
     ...[...objects.values()].flatMap(({ definition }) =>
       definition.kind === 'node' ? ofChecks(declaredData, definition.checks) : [],
@@ -53,12 +58,15 @@ export function definitionsOf({ load: { declared, contents } }: ConfigVersion): 
   ]
 }
 
-const ofChecks = (name: string, checks: readonly CheckDefinition[]): Definition =>
-  defined(
-    name,
-    checks.map(({ kind }) => kind),
-    checks.some(({ kind }) => startsProgram(kind.type)),
+function ofChecks(name: string, checks: readonly CheckDefinition[]): Definition {
+  const kinds = checks.map(({ kind }) => kind)
+  const hasProgram = kinds.some(({ type }) => startsProgram(type))
+  // The target of an alias is either a host or an external node.
+  const reads = kinds.flatMap(kind =>
+    kind.type === 'alias' && kind.node !== '' ? [hostName(kind.node), declaredData] : [],
   )
+  return { ...defined(name, kinds, hasProgram), reads }
+}
 
 function defined(name: string, values: unknown, startsProgram = false): Definition {
   const words = leavesOf(values).flatMap(([, value]) => (typeof value === 'string' ? wordsOf(value) : []))

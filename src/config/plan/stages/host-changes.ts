@@ -15,7 +15,7 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
       if (isMentioned) mentioned.add(name)
       if (programs.length > 0) nearPrograms.add(name)
     }
-  return hosts.map(({ host, edits, removals, gains, losses, files, programs }) => {
+  return hosts.map(({ host, edits, removals, gains, losses, files, programs, reads }) => {
     const changesOf = ({ name, users }: ChangedFile): readonly string[] => {
       if (!mentioned.has(name) && !nearPrograms.has(name)) return [name]
       const affected = mentioned.has(name) ? users : programs
@@ -24,6 +24,7 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
     }
     const all = new Set([...edits, ...files.flatMap(changesOf)])
     const changesData = all.delete(declaredData)
-    return { host, edits: [...all], removals: [...new Set(removals)], gains, losses, changesData }
+    const needs = [...new Set(reads.flatMap(([name, source]) => (all.has(name) ? source : [])))]
+    return { host, edits: [...all], removals: [...new Set(removals)], gains, losses, needs, changesData }
   })
 }

@@ -26,6 +26,8 @@ export interface HostDifference {
   readonly files: readonly ChangedFile[]
   /** The new definitions that start a program. */
   readonly programs: readonly string[]
+  /** What the new definitions read from other hosts. */
+  readonly reads: readonly (readonly [definition: string, source: string])[]
 }
 
 export function hostDifference(target: PlanTarget, comparison: Comparison, otherFiles: OtherFiles): HostDifference {
@@ -66,6 +68,7 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
       return { name: fileName(file, target), users, isMentioned }
     }),
     programs: current.filter(({ startsProgram }) => startsProgram).map(({ name }) => mask(name)),
+    reads: current.flatMap(({ name, reads = [] }) => reads.map(source => [mask(name), source] as const)),
   }
 }
 
