@@ -26,7 +26,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   const inClone = (script: string) => server.get(`cd /root/fleet && ${script}`)
   const head = () => inClone('git rev-parse --short HEAD')
   const commit = (edit: string) => inClone(`${edit} && git add -A && git commit -m edit`).then(head)
-  const deploy = () => inClone('./deploy.sh client1')
+  const deploy = () => inClone('./deploy.sh')
   const onDisk = () => onAll('cat /etc/muster-deploy/hosts/*/REVISION')
   const instances = async (name: string) =>
     JSON.parse(
@@ -40,7 +40,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
     until(
       `the job fails with ${output}`,
       async () => {
-        const { code, out } = await server.sh('cd /root/fleet && WAIT=5s ./deploy.sh client1 2>&1')
+        const { code, out } = await server.sh('cd /root/fleet && WAIT=5s ./deploy.sh 2>&1')
         if (code === 0) t.fail(`the job has passed:\n${out}`)
         else assert.ok(code === 2 && output.test(out), out)
         return true
