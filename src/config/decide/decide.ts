@@ -1,6 +1,7 @@
 import { defaultOutputSize } from '../complete/entries.js'
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
+import type { ConfigContent } from '../read/content.js'
 import { findChanges } from './changes.js'
 import { uncached, type Computations } from './computations.js'
 import { combineRules } from './conflicts/conflict-rules.js'
@@ -41,7 +42,7 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const { settings, choices: allowed } = decideSettings(memory.settings, versions, {
     disk,
     isRestart: memory.isRestart,
-    deleted: [...changes.deletions.keys()].flatMap(path => memory.files.get(path)?.running ?? []),
+    deleted: [...changes.deletions.keys()].flatMap(path => settingsSourceOf(memory, path) ?? []),
     blankFile: blankFileIn(unfinished, memory.settings.heldBy, moment),
   })
   const contributionOf = compute.contributions(outputSizeIn(settings))
@@ -64,6 +65,12 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf })
   const next = remember(memory, disk, outcome)
   return { memory: next, load, writes: writesBetween(memory, next) }
+}
+
+/** A version that a conflict has rejected does not run, but its valid settings have applied. */
+function settingsSourceOf({ settings, files }: Memory, path: string): ConfigContent | undefined {
+  const applied = settings.isRejected ? undefined : settings.resolution?.present.find(({ file }) => file === path)
+  return applied ?? files.get(path)?.running
 }
 
 /** `check_output_max_size` is a part of each check's definition. It never decides whether a file is valid. */

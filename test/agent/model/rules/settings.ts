@@ -105,7 +105,10 @@ export class SettingRules {
 
   #forgetVersions(now: Snapshot): void {
     // The agent retains a setup file as it was when all settings were last valid.
-    const isValid = now.waiting.length === 0 && now.files.every(({ diagnostics }) => diagnostics.length === 0)
+    const isValid =
+      !now.areSettingsRejected
+      && now.waiting.length === 0
+      && now.files.every(({ diagnostics }) => diagnostics.length === 0)
     for (const [file, versions] of this.#versions) {
       if (versions.length === 1 || (this.disk.isSetupFile(file) && !isValid)) continue
       const applied = this.#appliedVersion(file, now)
