@@ -1,3 +1,4 @@
+import cluster from 'node:cluster'
 import { AgentError, withContext } from './agent-error.js'
 import type { LocalService } from './local-service.js'
 import { pause } from './pause.js'
@@ -11,7 +12,10 @@ export interface RegisterOptions {
 /** The longest interval between renewals, in seconds. */
 const renewalSeconds = 5
 
-/** A service that stays registered, and keeps the process running, until it is deregistered. */
+/**
+ * A service that stays registered, and keeps the process running, until it is deregistered. In a `node:cluster` worker,
+ * it also ends when the worker is disconnected, since that closes the worker's ports.
+ */
 export class Registration implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #deregistered: Promise<void>
@@ -53,6 +57,10 @@ export async function register(service: LocalService, { signal }: RegisterOption
   }
 }
 
+/** The event `disconnect` would come too late: it waits for the connections that the closed ports still have. */
+const isDisconnected = (): boolean =>
+  cluster.worker !== undefined && (cluster.worker.exitedAfterDisconnect || !cluster.worker.isConnected())
+
 /** Also retries after a denial, because an operator can restore the permission. */
 async function renewUntil(stopped: AbortSignal, service: LocalService, warn: Warn): Promise<void> {
   const intervalMs = Math.min(renewalSeconds, (service.ttl ?? Infinity) / 3) * 1000
@@ -61,6 +69,7 @@ async function renewUntil(stopped: AbortSignal, service: LocalService, warn: War
   })
   for (;;) {
     await service.untilChanged(intervalMs, stopped)
+    if (isDisconnected()) return
     try {
       stopped.throwIfAborted()
       await service.renew(stopped)

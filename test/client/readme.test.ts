@@ -90,6 +90,19 @@ t.test("the examples in the client library's README compile and run against a re
     t.equal((await agent.api('/v1/agent/service/api')).status, 404)
   })
 
+  await t.test('a registration ends when its worker is disconnected', async t => {
+    const primary = `import cluster from 'node:cluster'
+      cluster.setupPrimary({ exec: '0.js' })
+      cluster.fork(), cluster.fork()
+      process.once('SIGTERM', () => cluster.disconnect())`
+    fs.writeFileSync(path.join(directory, '99.js'), primary)
+    const { child, out, ended } = start(t, directory, 99, agent)
+    await until('both workers are registered', () => out().match(/registered/g)?.length === 2)
+    child.kill('SIGTERM')
+    await until('the service is gone', async () => (await agent.api('/v1/agent/service/api')).status === 404)
+    t.equal(await ended, 0, out())
+  })
+
   await t.test("the README's service watch example survives a crash and restart of its agent", async t => {
     const { out } = start(t, directory, 1, agent)
     await until('the instance is shown', () => out().includes(`[ '127.0.0.1:${web.port}' ]`))
