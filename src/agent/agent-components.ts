@@ -10,6 +10,7 @@ import type { ReloadReport } from './api.js'
 import { nodeData } from './sync/catalog-data.js'
 import { CheckHistory } from './checks/check-history.js'
 import { CheckStates } from './checks/check-states.js'
+import { Recovery } from './checks/recovery.js'
 import { EntryTokens, type AgentEntryTokens } from './sync/entry-tokens.js'
 import { HealthState } from './health-state.js'
 import { LocalState } from './local-state.js'
@@ -77,6 +78,7 @@ export interface AgentComponents {
   readonly states: CheckStates
   readonly history: CheckHistory
   readonly firstFailures: FirstFailureLog
+  readonly recovery: Recovery
   readonly registrations: Registrations
   readonly overrides: Overrides
   readonly overrideGuard: OverrideGuard
@@ -192,7 +194,14 @@ function createReconciling(
   const sources = createSources(deps, reconciler, settings)
   const overrides = new Overrides({ local, reconciler, clock, log, onChange: events.onOverride })
   const overrideGuard = new OverrideGuard({ local, registrations, files: () => reconciler.files })
-  return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard }
+  const recovery = new Recovery({
+    local,
+    runner,
+    clock,
+    publishedStatus: service => sync.publishedStatus(service),
+    onlyPassing: () => settings().dns.onlyPassing,
+  })
+  return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard, recovery }
 }
 
 /** The sources besides the files and the API, in order of precedence. A new source is one more entry of this list. */

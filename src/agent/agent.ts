@@ -1,4 +1,3 @@
-import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
@@ -28,6 +27,7 @@ import type {
 import { isAdvisory } from './api.js'
 import { observeChecks, rerunChecks } from './checks/observed-checks.js'
 import type { ReapedService } from './registrations.js'
+import { assertScriptAllowed } from './sources/api/scripts.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { ReloadScope } from './sources/files/reload.js'
 import type { SourceStatus } from './sources/source.js'
@@ -79,6 +79,9 @@ export class Agent implements AgentApi {
   }
   get health(): AgentApi['health'] {
     return this.#components.health
+  }
+  get recovery(): AgentApi['recovery'] {
+    return this.#components.recovery
   }
   get declared(): Declared {
     return this.#components.reloader.load.declared
@@ -218,7 +221,7 @@ export class Agent implements AgentApi {
 
   async registerService(registration: ServiceRegistration, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
-    for (const check of allChecks(registration.definition)) this.#assertAllowed(check)
+    for (const check of allChecks(registration.definition)) assertScriptAllowed(check, this.settings)
     await this.#change(cause, writes => writes.registerService(registration))
   }
 
@@ -229,7 +232,7 @@ export class Agent implements AgentApi {
 
   async registerCheck(definition: CheckDefinition, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
-    this.#assertAllowed(definition)
+    assertScriptAllowed(definition, this.settings)
     if (definition.serviceId !== '' && !this.#components.local.services().has(definition.serviceId)) {
       throw new MusterError('AGENT_UNKNOWN_SERVICE', `ServiceID "${definition.serviceId}" does not exist`, {
         hint: 'register the service first',
@@ -378,15 +381,6 @@ export class Agent implements AgentApi {
         status: 503,
         hint: 'try again, or wait with muster ready',
       })
-  }
-
-  #assertAllowed({ kind, id }: CheckDefinition): void {
-    if (!startsProgram(kind.type) || this.settings.enableScriptChecks) return
-    throw new MusterError(
-      'AGENT_SCRIPTS_DISABLED',
-      "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true",
-      { hint: `or declare the check "${id}" in a file, which enable_local_script_checks allows` },
-    )
   }
 
   #settingsChanged(settings: Settings): void {

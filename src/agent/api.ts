@@ -183,10 +183,26 @@ export interface ServiceRegistration {
  * The agent's interface for HTTP, DNS and the daemon. Writes resolve once the change has been synced to the catalog, or
  * the sync has failed and was logged. Under `reject_api_overrides`, a write that would override a file is rejected.
  */
+/** A check that keeps an instance in maintenance mode. */
+export interface UnreadyCheck {
+  readonly check: LocalCheck
+  /** `latest-run`: the run has failed, although thresholds retain the status. */
+  readonly reason: 'status' | 'no-result' | 'latest-run'
+}
+
+/** Each wait is for the whole node if `serviceId` is undefined. It ends after `ms`, or when `signal` aborts. */
+export interface RecoveryWaits {
+  /** Runs the checks every second until each has succeeded since the call. Resolves to those that have not. */
+  untilPassing(serviceId: string | undefined, ms: number, signal: AbortSignalLike): Promise<readonly UnreadyCheck[]>
+  /** Resolves to whether the catalog has the instances as healthy. */
+  untilServed(serviceId: string | undefined, ms: number, signal: AbortSignalLike): Promise<boolean>
+}
+
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
   readonly nodeId: string
   readonly health: HealthReads & { isWithheld(checkId: string): boolean }
+  readonly recovery: RecoveryWaits
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
   readonly lastReload: ReloadReport

@@ -42,10 +42,10 @@ function alignedTime(at: number, interval: number): number {
 const rerunWindow = { min: 2000, perNetworkCheck: 2, perProgram: 10, max: 20_000 }
 
 function rerunWindowMs(checks: readonly PolledCheck[]): number {
-  const { min, perNetworkCheck, perProgram, max } = rerunWindow
+  const { perNetworkCheck, perProgram, max } = rerunWindow
   const programs = checks.filter(({ options }) => startsProgram(options.type)).length
   const needed = programs * perProgram + (checks.length - programs) * perNetworkCheck
-  return Math.min(Math.max(min, needed), max)
+  return Math.min(needed, max)
 }
 
 /** Decides how soon a check first runs. */
@@ -163,11 +163,11 @@ export class PolledChecks {
     return this.#checks.get(id)?.runs
   }
 
-  rerun(isSelected: (checkId: string) => boolean): void {
+  rerun(isSelected: (checkId: string) => boolean, minSpreadMs = rerunWindow.min): void {
     const { clock, random } = this.#deps
     const checks = [...this.#checks.values()].filter(({ definition }) => isSelected(definition.id))
     const now = clock.monotonic()
-    const windowMs = rerunWindowMs(checks)
+    const windowMs = Math.max(minSpreadMs, rerunWindowMs(checks))
     for (const check of checks) {
       const isScheduled = check.heapIndex >= 0 && check.waitingSince === undefined
       if (check.run !== undefined) check.mustRepeat = true

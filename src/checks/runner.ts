@@ -115,8 +115,8 @@ class Runner implements CheckRunner {
     return (definition && this.#runnerFor(definition).runsOf(checkId)) ?? noRuns
   }
 
-  rerun(isSelected: (checkId: string) => boolean): void {
-    this.#polled.rerun(isSelected)
+  rerun(isSelected: (checkId: string) => boolean, minSpreadMs?: number): void {
+    this.#polled.rerun(isSelected, minSpreadMs)
     this.#alias.rerun()
   }
 

@@ -111,8 +111,11 @@ export interface CheckRunner {
   delays(): readonly number[]
   /** Returns the runs with the current definition, whatever the thresholds made of them. A TTL update is a run. */
   runsOf(checkId: string): Runs
-  /** Makes the selected polled checks, and all alias checks, start a run within the next seconds. */
-  rerun(isSelected: (checkId: string) => boolean): void
+  /**
+   * Makes the selected polled checks, and all alias checks, start another run.
+   * @param minSpreadMs the runs are spread over at least this time, and over more if there are many
+   */
+  rerun(isSelected: (checkId: string) => boolean, minSpreadMs?: number): void
   /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>
 }

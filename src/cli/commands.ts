@@ -79,7 +79,7 @@ const services: readonly CommandEntry[] = [
   {
     name: 'maint',
     summary: 'Enable or disable maintenance mode for the node or a service',
-    load: () => import('./agent/maint.js'),
+    load: () => import('./maint/command.js'),
   },
   {
     name: 'catalog datacenters',

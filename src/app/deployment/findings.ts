@@ -3,7 +3,7 @@ import type { ObservedCheck } from '../../model/observed-check.js'
 import type { Suspicion } from './suspects.js'
 
 /** What one check says about a deployment; undefined if it has nothing against it. */
-export function stateOf(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
+function stateOf(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
   const state = check.kind === 'ttl' ? ttlState(check, suspicion) : polledState(check, suspicion)
   return state !== undefined && check.isInMaintenance ? 'maintenance' : state
 }

@@ -6,8 +6,8 @@ import { withTimeout } from '../../lib/async/with-timeout.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { lockDelayMs, responseDeadline, responseTimeout } from './types.js'
 
-/** Session TTL in seconds. The session is renewed every half TTL. */
-const ttl = 15
+/** A session is renewed every half TTL. */
+const defaultTimes = { ttlSeconds: 15, lockDelayMs }
 
 /** A session that is renewed until it is closed. `lost` is aborted if the servers invalidate it. */
 export interface LockSession {
@@ -32,11 +32,12 @@ export async function createSession(
   name: string,
   behavior: 'release' | 'delete',
   signal: AbortSignal,
+  times = defaultTimes,
 ): Promise<LockSession> {
   const body = {
     Name: name,
-    TTL: `${ttl}s`,
-    LockDelay: `${lockDelayMs}ms`,
+    TTL: `${times.ttlSeconds}s`,
+    LockDelay: `${times.lockDelayMs}ms`,
     Behavior: behavior,
     ...(await remoteNodeBinding(client, signal)),
   }
@@ -50,7 +51,7 @@ export async function createSession(
     if (status === 404) lost.abort()
     return status === 200
   }
-  const renewing = renewUntil(renew, AbortSignal.any([closing.signal, lost.signal]))
+  const renewing = renewUntil(renew, times.ttlSeconds * 500, AbortSignal.any([closing.signal, lost.signal]))
   return {
     id,
     lost: lost.signal,
@@ -94,12 +95,12 @@ async function remoteNodeBinding(
 }
 
 /** Retries a failed renewal every second. The session survives if one succeeds within the TTL. */
-async function renewUntil(renew: LockSession['renew'], ended: AbortSignal): Promise<void> {
-  for (let wait = ttl * 500; ;) {
+async function renewUntil(renew: LockSession['renew'], intervalMs: number, ended: AbortSignal): Promise<void> {
+  for (let wait = intervalMs; ;) {
     await pause(commandClock, wait, ended)
     if (ended.aborted) return
     try {
-      wait = (await withTimeout(ended, responseTimeout, renew)) ? ttl * 500 : 1000
+      wait = (await withTimeout(ended, responseTimeout, renew)) ? intervalMs : 1000
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       wait = 1000

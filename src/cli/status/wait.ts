@@ -1,7 +1,8 @@
 import { commandClock, type Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { errorMessage, MusterError } from '../../lib/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
+import { isTransient } from '../api/is-transient.js'
 import type { Io } from '../output/io.js'
 import { firstObstacle, lastingObstacles } from './lines.js'
 
@@ -11,12 +12,6 @@ const minPauseMs = 200
 const requestTimeoutMs = 10_000
 const progressIntervalMs = 1000
 const maxAnnounced = 20
-
-/** A deployment may restart the agent or a server. */
-const isTransient = (error: unknown): boolean =>
-  error instanceof MusterError
-  && (error.code === 'CLI_UNREACHABLE'
-    || (error.code === 'CLI_ANSWER' && (error.status === 429 || error.status >= 500)))
 
 /**
  * Requests the status until it is ok or the time is up, and returns the last one that was read.

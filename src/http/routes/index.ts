@@ -6,6 +6,7 @@ import { agentCheckHistoryRoutes } from './agent/check-history.js'
 import { agentConfigRoutes } from './agent/config.js'
 import { agentControlRoutes } from './agent/control.js'
 import { agentEnrollRoutes } from './agent/enroll.js'
+import { endMaintenanceRoutes } from './agent/end-maintenance.js'
 import { agentHealthRoutes } from './agent/health.js'
 import { agentInitRoutes } from './agent/init.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
@@ -60,6 +61,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentExportRoutes,
   agentSourcesRoutes,
   agentDnsRoutes,
+  endMaintenanceRoutes,
   agentHealthRoutes,
   agentControlRoutes,
   agentEnrollRoutes,

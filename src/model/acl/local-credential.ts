@@ -17,7 +17,7 @@ export const localCredentialRoute = '/v1/agent/local-credential'
 /** Endpoints under `/v1/agent/`. None of them reads or writes another node's entries, except as DNS shows them. */
 const exactPaths: ReadonlySet<string> = new Set([
   ...['self', 'problems', 'overrides', 'sync', 'sources', 'templates', 'dns', 'dns/verdict'],
-  ...['services', 'checks', 'export', 'service/register', 'maintenance'],
+  ...['services', 'checks', 'export', 'service/register', 'maintenance', 'end-maintenance'],
   ...['config', 'plan', 'reload', 'enroll', 'init'],
 ])
 const pathPrefixes = ['join/', 'service/deregister/', 'service/maintenance/']

@@ -97,6 +97,10 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
     { target: '/v1/agent/check/deregister/ssd', requires: mayWrite('node:write n1') },
   ],
   'PUT /v1/agent/maintenance': [{ target: '/v1/agent/maintenance?enable=true', requires: may('node:write n1') }],
+  'PUT /v1/agent/end-maintenance': [
+    { requires: may('node:write n1') },
+    { target: '/v1/agent/end-maintenance?service=api-1', requires: mayWrite('service:write api') },
+  ],
   'PUT /v1/agent/check/pass/*': [{ target: '/v1/agent/check/pass/beat', requires: mayWrite('service:write api') }],
   'PUT /v1/agent/check/warn/*': [{ target: '/v1/agent/check/warn/ssd', requires: mayWrite('node:write n1') }],
   'PUT /v1/agent/check/fail/*': [{ target: '/v1/agent/check/fail/beat', requires: mayWrite('service:write api') }],

@@ -23,6 +23,10 @@ import type { CheckDefinition, Declared, LoadedFile, Settings } from '../../../s
 /** An in-memory agent that records calls and syncs nothing. Tests access its maps directly. */
 export class FakeAgentApi implements AgentApi {
   readonly health = this
+  readonly recovery: AgentApi['recovery'] = {
+    untilPassing: () => Promise.resolve([]),
+    untilServed: () => Promise.resolve(true),
+  }
   readonly isWithheld = (): boolean => false
   readonly nodeId = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
   readonly declared: Declared = {

@@ -1,0 +1,42 @@
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { MusterError } from '../../lib/errors.js'
+import type { ApiClient } from '../api/client.js'
+import { kvWrite } from '../kv/keys.js'
+import { createSession } from '../lock/session.js'
+import { responseDeadline } from '../lock/types.js'
+
+/** One lock for all services, since a node has many, and a drain holds it only for a few requests. */
+export const drainLockKey = 'muster/drain'
+
+/** The shortest TTL that servers accept by default. A lock delay would only prolong the wait for a killed drain. */
+const times = { ttlSeconds: 10, lockDelayMs: 1 }
+const retryMs = { first: 50, max: 1000 }
+
+/** Resolves to whether the lock is still held, and then extends it by its TTL. */
+export type ConfirmLock = () => Promise<boolean>
+
+/**
+ * Runs `work` while no other drain does.
+ * @param deadline monotonic
+ * @throws MusterError CLI_ANSWER (503) if the lock is still taken at the deadline
+ */
+export async function withDrainLock<Result>(
+  client: ApiClient,
+  deadline: number,
+  work: (confirm: ConfirmLock) => Promise<Result>,
+): Promise<Result> {
+  const session = await createSession(client, 'muster maint', 'delete', responseDeadline(), times)
+  try {
+    const acquire = () => kvWrite(client, 'PUT', drainLockKey, { acquire: session.id }, undefined, responseDeadline())
+    for (let delay = retryMs.first; !(await acquire()); delay = Math.min(2 * delay, retryMs.max)) {
+      if (commandClock.monotonic() >= deadline)
+        throw new MusterError('CLI_ANSWER', `another drain holds the lock ${drainLockKey}`, { status: 503 })
+      await pause(commandClock, delay * (0.5 + Math.random()))
+    }
+    return await work(() => session.renew(responseDeadline()))
+  } finally {
+    // If this fails, the session expires.
+    await session.close().catch(() => undefined)
+  }
+}
