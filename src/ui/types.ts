@@ -205,8 +205,15 @@ export interface FleetJson {
   readonly Summary: Readonly<Record<string, string>>
   readonly Servers: { readonly Unhealthy: readonly { readonly Node: string; readonly Status: string }[] }
   readonly Agents: { readonly Unknown: readonly AgentGroupJson[] }
+  /** Absent if the server runs 0.5.0. */
+  readonly Revisions?: readonly {
+    readonly Revision: string
+    readonly Directory: string
+    readonly Nodes: readonly string[]
+  }[]
   readonly Problems: readonly AgentGroupJson[]
   readonly Services: { readonly Affected: readonly AffectedServiceJson[] }
+  readonly Truncated: boolean
   readonly Filtered: boolean
 }
 

@@ -5,7 +5,7 @@ import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { ConfigFile, AgentConfigJson, ConfigDiagnostic } from '../types.js'
+import type { ConfigFile, AgentConfigJson, AgentSelfJson, ConfigDiagnostic } from '../types.js'
 import { Plan, Reloads, Settings } from './configuration.js'
 
 const { files: words } = texts
@@ -15,10 +15,12 @@ const tabs = ['files', 'reloads', 'plan', 'settings'] as const
 /** This agent's config files, their diagnostics and the reload results. */
 export function Files() {
   const live = useLive<AgentConfigJson>('/v1/agent/config')
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
   const activeTab = tabs.find(tab => tab === route.value.path[1]) ?? 'files'
   return (
     <>
       <h1>{words.title}</h1>
+      {self.state === 'ready' && <p class="sum">{words.owner(self.data.Config.NodeName)}</p>}
       <nav class="tabs" aria-label={words.title}>
         {tabs.map(tab => (
           <a

@@ -47,7 +47,8 @@ const reportedProblem = ({ Severity, Message, Nodes, Since }: AgentGroupJson): P
   title: Message,
   detail: overview.reportedBy(overview.agents(Nodes)),
   since: Since,
-  link: linkToNodes(Nodes),
+  // The list of nodes does not show problems, so the link opens one node that has this problem.
+  link: linkToNodes(Nodes.slice(0, 1)),
 })
 
 const serviceStates = { down: 'critical', degraded: 'warning', maintenance: 'maintenance' } as const

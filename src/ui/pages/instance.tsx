@@ -1,12 +1,21 @@
 import { request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
-import { useLive } from '../live/live.js'
+import { useLive, type Live } from '../live/live.js'
 import { Action } from '../components/action.js'
 import { OriginLink } from '../components/origin.js'
 import { stateOf, StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
+import type {
+  CheckJson,
+  InstanceJson,
+  AgentService,
+  AgentSelfJson,
+  FleetJson,
+  NodeDetailsJson,
+  Service,
+} from '../types.js'
+import { AgentReport, hasAgent, ProblemCount } from './agent-report.js'
 import { AdvisoryChecks, Checks, TagChecks } from './checks.js'
 import { Overrides, removesService } from './overrides.js'
 import { useState } from 'preact/hooks'
@@ -19,10 +28,17 @@ interface InstanceProps {
   readonly isOpen: boolean
   /** The state of its node's agent, which is the source of the details: reachable, failed or absent. */
   readonly agent: 'reachable' | 'lost' | 'none'
+  /** Of the agents of all instances. */
+  readonly reports: Live<FleetJson>
 }
 
 /** A row that expands to an instance's origin, checks and actions. */
-export function InstanceDetails({ instance: { Node, Service, Checks: checks }, isOpen, agent }: InstanceProps) {
+export function InstanceDetails({
+  instance: { Node, Service, Checks: checks },
+  isOpen,
+  agent,
+  reports,
+}: InstanceProps) {
   const [open, setOpen] = useState(isOpen)
   const address = Service.Address === '' ? Node.Address : Service.Address
   const reason = checks.find(check => stateOf(check) === 'maintenance')?.Notes
@@ -42,13 +58,18 @@ export function InstanceDetails({ instance: { Node, Service, Checks: checks }, i
         </code>
         <span>{words.onNode(Node.Node)}</span>
         {reason !== undefined && <span class="faint">{reason}</span>}
+        <ProblemCount reports={reports} node={Node.Node} />
       </summary>
-      {open && <Contents instance={{ Node, Service, Checks: checks }} agent={agent} />}
+      {open && <Contents instance={{ Node, Service, Checks: checks }} agent={agent} reports={reports} />}
     </details>
   )
 }
 
-function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<InstanceProps, 'instance' | 'agent'>) {
+function Contents({
+  instance: { Node, Service, Checks: checks },
+  agent,
+  reports,
+}: Pick<InstanceProps, 'instance' | 'agent' | 'reports'>) {
   const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
   const isRemoteDatacenter = datacenter.value !== ''
   const agentService = useData<AgentService>(
@@ -74,6 +95,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
         <dd>
           <a href={linkTo(['nodes', Node.Node])}>{Node.Node}</a>
         </dd>
+        {hasAgent(Node, checks) && <AgentReport reports={reports} node={Node.Node} />}
         {(Service.Tags ?? []).length > 0 && <dt>{words.tags}</dt>}
         {(Service.Tags ?? []).length > 0 && (
           <dd>

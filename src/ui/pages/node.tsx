@@ -6,6 +6,7 @@ import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
 import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
+import { AgentReport, hasAgent, useReports } from './agent-report.js'
 import { Changes } from './changes.js'
 import { AdvisoryChecks, Checks } from './checks.js'
 import { MaintenanceButton } from './maintenance.js'
@@ -28,7 +29,7 @@ export function NodePage({ name }: { readonly name: string }) {
     <>
       <h1>{name}</h1>
       <LoadedData of={live} notFound={gone}>
-        {({ Address, Origin, DeclaredAt, Services, Checks: checks }) => (
+        {({ Node, Address, Origin, DeclaredAt, Services, Checks: checks }) => (
           <>
             <p>
               <Copyable text={Address} /> <Copyable text={`${name}.node.${domain}`} />
@@ -39,6 +40,7 @@ export function NodePage({ name }: { readonly name: string }) {
                 {texts.service.declaredBy} <code>{DeclaredAt}</code>
               </p>
             )}
+            {hasAgent({ Origin }, checks) && <Agent node={Node} />}
             <section aria-labelledby="checks">
               <h2 id="checks">{words.checks}</h2>
               <div class="card">
@@ -50,26 +52,44 @@ export function NodePage({ name }: { readonly name: string }) {
               </div>
               {isOwn && <Maintenance checks={checks} />}
             </section>
-            <section aria-labelledby="services">
-              <h2 id="services">{words.runs}</h2>
-              <ul class="plain">
-                {Services.map(({ ID, Service, Port }) => (
-                  <li key={ID}>
-                    <a class="row on-node" href={linkTo(['services', Service])} data-row>
-                      <StatusMark status={worst(checks.filter(one => ['', ID].includes(one.ServiceID)))} iconOnly />
-                      <strong>{ID}</strong>
-                      <span>{ID === Service ? '' : Service}</span>
-                      <code>{Port}</code>
-                    </a>
-                  </li>
-                ))}
-              </ul>
-            </section>
+            <NodeServices Services={Services} Checks={checks} />
           </>
         )}
       </LoadedData>
       <Changes kind="node" name={name} subject={live} />
     </>
+  )
+}
+
+function NodeServices({ Services, Checks: checks }: Pick<NodeDetailsJson, 'Services' | 'Checks'>) {
+  return (
+    <section aria-labelledby="services">
+      <h2 id="services">{words.runs}</h2>
+      <ul class="plain">
+        {Services.map(({ ID, Service, Port }) => (
+          <li key={ID}>
+            <a class="row on-node" href={linkTo(['services', Service])} data-row>
+              <StatusMark status={worst(checks.filter(one => ['', ID].includes(one.ServiceID)))} iconOnly />
+              <strong>{ID}</strong>
+              <span>{ID === Service ? '' : Service}</span>
+              <code>{Port}</code>
+            </a>
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+function Agent({ node }: { readonly node: string }) {
+  const reports = useReports({ node })
+  return (
+    <section aria-labelledby="agent">
+      <h2 id="agent">{texts.agentReport.title}</h2>
+      <dl class="facts">
+        <AgentReport reports={reports} node={node} />
+      </dl>
+    </section>
   )
 }
 

@@ -6,6 +6,7 @@ import { Copyable } from '../components/copy.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { InstanceJson, MemberJson, AgentSelfJson } from '../types.js'
+import { useReports } from './agent-report.js'
 import { Changes } from './changes.js'
 import { Overrides, removesService } from './overrides.js'
 import { InstanceDetails } from './instance.js'
@@ -25,7 +26,11 @@ export function ServicePage({ name }: { readonly name: string }) {
       <LoadedList of={live} emptyTitle={words.gone(name)} emptyDetail={words.goneDetail}>
         {instances => (
           <div class="with-names">
-            {members.state === 'loading' ? <section /> : <Instances instances={instances} members={members} />}
+            {members.state === 'loading' ? (
+              <section />
+            ) : (
+              <Instances name={name} instances={instances} members={members} />
+            )}
             <Names name={name} instances={instances} version={live.state === 'ready' ? live.index : ''} />
           </div>
         )}
@@ -39,12 +44,15 @@ export function ServicePage({ name }: { readonly name: string }) {
 const maxOpen = 3
 
 function Instances({
+  name,
   instances,
   members,
 }: {
+  readonly name: string
   readonly instances: readonly InstanceJson[]
   readonly members: Live<readonly MemberJson[]>
 }) {
+  const reports = useReports({ service: name })
   const selectedCheck = queryParam('check')
   const isBad = ({ Checks }: InstanceJson): boolean => Checks.some(({ Status }) => Status !== 'passing')
   const sorted = instances.toSorted((a, b) => Number(isBad(b)) - Number(isBad(a)))
@@ -59,6 +67,7 @@ function Instances({
           instance={instance}
           isOpen={selectedCheck === '' ? at < maxOpen : isSelected(instance)}
           agent={agentOf(instance, members)}
+          reports={reports}
         />
       ))}
     </section>

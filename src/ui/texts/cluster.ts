@@ -2,7 +2,7 @@ import { count } from './count.js'
 
 const examples = (names: readonly string[]): string => names.slice(0, 3).join(', ') + (names.length > 3 ? ', ...' : '')
 
-/** The strings for the overview and the members. */
+/** The strings for the overview, the reports of agents and the members. */
 export const clusterTexts = {
   overview: {
     /** By problem code. Other problems have their subject as the title. */
@@ -55,6 +55,21 @@ export const clusterTexts = {
     files: ['file', 'files'],
     members: 'Members',
     term: (term: number, index: number) => `Raft is at term ${term}, index ${index}.`,
+  },
+  agentReport: {
+    title: 'Agent',
+    revision: 'Revision',
+    inDirectory: (directory: string) => `in ${directory}`,
+    problems: 'Problems',
+    problemCount: (number: number) => `${count(number, 'problem')} on its node`,
+    none: 'none reported',
+    noneReadable: 'none that your token may read',
+    /** The server's message is either a status, such as `failed`, or starts with `unknown, because`. */
+    unknown: (message: string) => (message.startsWith('unknown') ? message : `unknown (agent status: ${message})`),
+    truncated: 'unknown, because there are too many to list',
+    oldServer: 'unknown, because the server is older than 0.5.0',
+    unavailable: (error: string) => `unknown (${error})`,
+    command: (node: string) => `For the cause, run this on ${node}:`,
   },
   members: {
     table: 'Table of members',

@@ -4,6 +4,8 @@ import { count } from './count.js'
 export const configurationTexts = {
   files: {
     title: 'Files',
+    owner: (node: string) =>
+      `These are the files of ${node}, the agent that serves this page. The files of other agents stay on their machines.`,
     none: 'This agent has no configuration files',
     noneDetail: 'Start it with -config-dir=./conf and put files there.',
     noneIn: (paths: string) => `Add a file to ${paths}; it takes effect immediately.`,

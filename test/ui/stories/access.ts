@@ -74,6 +74,8 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await put('/v1/agent/service/maintenance/web?enable=true', undefined)
   await go('#/changes')
   await page.getByRole('row', { name: /maintenance of web.*the caller is hidden without acl:read/ }).waitFor()
+  await go('#/services/web')
+  await page.getByText('unknown, because the token lacks agent:read').waitFor()
   await go('#/services/db')
   await page.getByText('ACLs hide entries from your token.').waitFor()
   await go('#/services/absent')

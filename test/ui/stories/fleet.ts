@@ -12,15 +12,28 @@ export async function fleet(t: Test, browser: Browser): Promise<void> {
   const agent = await startAgent(t, { flags: [`-bind=${address}`], conf: { 'payments.json': { services } } })
   const client = await startAgent(t, {
     flags: ['-node=web-17', '-server=false', `-bind=${await loopbackAddress()}`, `-retry-join=${address}`],
-    conf: { 'shop.json': { service: { name: 'shop' } } },
+    conf: { 'shop.json': { service: { name: 'shop' } }, 'REVISION': '4f2a91c\n' },
   })
   const { page, errors, go } = await visit(browser, agent)
   writeConf(path.join(client.conf, 'shop.json'), '{ "service": }')
-  await page.getByRole('link', { name: /shop\.json:1 is invalid on web-17/ }).waitFor()
+  const invalid = page.getByRole('link', { name: /shop\.json:1 is invalid on web-17/ })
+  await invalid.waitFor()
   await page.getByText('1 agent does not run what its files say').waitFor()
   t.equal(await page.getByRole('link', { name: /payments/ }).count(), 1, 'a service has one row')
 
+  await invalid.dispatchEvent('click')
+  const report = /Revision4f2a91c in .*shop\.json:1 is invalid.*run this on web-17: muster doctor/
+  await page.getByRole('region', { name: 'Agent' }).filter({ hasText: report }).waitFor()
+  t.strictSame(await accessibilityViolations(page), [], 'the problems of a node')
+  await screenshot(page, 'node-problems')
+  await go('#/nodes/n1')
+  await page.getByText('none reported').waitFor()
+  await go('#/files')
+  await page.getByText('These are the files of n1').waitFor()
+
   await go('#/services/shop')
+  await page.locator('summary', { hasText: '1 problem on its node' }).waitFor()
+  await page.locator('.instance', { hasText: report }).waitFor()
   await page.getByRole('button', { name: 'Start maintenance' }).click()
   await page.getByLabel('Reason').fill('new <b>disk</b> & fan')
   t.strictSame(await accessibilityViolations(page), [], 'the dialog')

@@ -90,6 +90,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
     await go(hash)
     await page.getByRole('heading', { name: hash.split('/')[2] ?? '', level: 1 }).waitFor()
     await page.getByText('conf/nodes.json5:1', { exact: true }).waitFor()
+    t.equal(await page.locator('#agent, .reported').count(), 0, 'an external node has no report')
   }
   await go('#/services/batch')
   await page.getByText('This agent prefers its own node, and leaves 1 instance out').waitFor()
@@ -101,6 +102,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   // The list is still loading. A click or a key press takes two steps, and is lost if the link moves between them.
   await page.getByRole('link', { name: /Node mail has failed/ }).dispatchEvent('click')
   await page.getByText('Agent not live or unreachable').waitFor()
+  await page.getByText('unknown (agent status: failed)').waitFor()
   await page.getByRole('row', { name: /mail failed no heartbeat, and its port refuses connections/ }).waitFor()
   await page.setViewportSize(wide)
   await go('#/services/db')
@@ -112,6 +114,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('link', { name: 'reports' }).click()
   await page.getByText('on far').first().waitFor()
   t.match(page.url(), /dc=dc2$/)
+  await page.getByText('none reported').waitFor()
   await page.getByRole('link', { name: 'Overview' }).click()
   await page.getByRole('link', { name: /reports has 0 of 1 .* on far.*connection refused/ }).waitFor()
   t.strictSame(errors, [])
