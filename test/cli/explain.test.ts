@@ -40,7 +40,11 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
     db(5, 'passing'),
   ]
   const settings = { domain: 'test', dns_config: { only_passing: true } }
-  const agent = await startAgent(t, { dev: true, shortPaths: true, conf: { 'db.json': { services, ...settings } } })
+  const agent = await startAgent(t, {
+    dev: true,
+    shortPaths: true,
+    conf: { 'db.json': { services, ...settings }, 'REVISION': '4f2a91c' },
+  })
   await put(agent, '/v1/agent/service/maintenance/db5?enable=true&reason=new+disk')
   await put(agent, '/v1/catalog/register', {
     Node: 'outside',
@@ -88,6 +92,11 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
     code: 2,
     out: /not in DNS: neither[^]*Did you mean "db"[^]*dbs\.json:\d+:\d+ error unknown-key/,
   })
+  t.notMatch(out, /Problems:/)
+  t.match(
+    (await explain(agent, 'db')).out,
+    /Revision: +4f2a91c in conf\n +Problems: +conf\/dbs.json:\d+ is invalid\n +for the cause, run "muster doctor" on n1\n/,
+  )
   for (const name of ['db.service.test', 'primary.db.service.dc1.test.', '_db._tcp.service.test'])
     t.match(await explain(agent, name), { code: 0, out: /^\S+\.test is in DNS: [13] of 6 instances/ })
   t.match(await muster(['explain'], { agent }), { code: 1, err: /exactly one service name/ })
@@ -135,7 +144,7 @@ t.test("muster explain shows when ACLs block a service's catalog sync or hide it
   }
   t.match(await explain(agent, 'web', reader), {
     code: 0,
-    out: /requires agent:read[^]*Declared: +\S+agent.json[^]*ACL: +unknown/,
+    out: /requires agent:read[^]*Declared: +\S+agent.json[^]*ACL: +unknown[^]*Problems: +unknown \(the token lacks agent:read\)/,
   })
   t.match(await explain(agent, 'q.query', root), {
     code: 2,

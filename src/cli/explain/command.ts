@@ -10,6 +10,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
 import { addressText } from '../services/service-address.js'
+import { readAgentReports } from './agent-reports.js'
 import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 import { recentChanges, withLastChanges } from './last-changes.js'
@@ -19,7 +20,7 @@ import type { ChangeRow } from '../changes/report.js'
 export const command: CliCommand = {
   usage: 'explain [options] NAME',
   description:
-    'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, the names that resolve to it, and the last change that matters.',
+    'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, the names that resolve to it, the revision and problems of its agent, and the last change that matters.',
   exits: [
     [0, 'an A, AAAA, SRV or PTR query for the name gets records'],
     [1, 'unknown, because a request failed, the agent has no data, or your token may not read the instances'],
@@ -41,8 +42,11 @@ export const command: CliCommand = {
       })
     const client = await ApiClient.connect(flags, io)
     const facts = await collectFacts(client, name)
-    const changes = await recentChanges(client, facts.service, facts.verdict.Datacenter)
-    const explanation = withLastChanges(explain(facts), changes)
+    const [changes, reports] = await Promise.all([
+      recentChanges(client, facts.service, facts.verdict.Datacenter),
+      readAgentReports(client, facts),
+    ])
+    const explanation = withLastChanges(explain(facts, reports), changes)
     if (json) printJson(io, explanation)
     else io.out(text(summary(facts), explanation, Date.now(), io.width))
     if (explanation.InDNS === null) return 1
@@ -76,6 +80,15 @@ function nameText(name: DnsName): string {
   return name.InAddressAnswers ? Name : `${Name} (SRV only: a better priority is healthy)`
 }
 
+function problemLines({ Node, Agent }: InstanceExplanation): readonly string[] {
+  const { Problems = [], Unknown } = Agent ?? {}
+  return [
+    ...Problems.map(({ Message }) => Message),
+    ...(Unknown === undefined ? [] : [`unknown (${Unknown})`]),
+    ...(Problems.length === 0 ? [] : [`for the cause, run "muster doctor" on ${Node}`]),
+  ]
+}
+
 function instanceText(
   instance: InstanceExplanation,
   { DNSToken = '' }: DnsExplanation,
@@ -96,6 +109,8 @@ function instanceText(
     ['Priority', [String(instance.Priority)]],
     ['ACL', [ACL === 'allowed' || ACL === 'denied' ? `${ACL} for ${token}` : ACL]],
     ['Names', instance.Names.map(nameText)],
+    ['Revision', instance.Agent?.Revisions.map(({ Revision, Directory }) => `${Revision} in ${Directory}`) ?? []],
+    ['Problems', problemLines(instance)],
     ['Last change', changeText(instance.LastChange, now)],
   ]
   const address = addressText(Address, instance.RequestedPort ?? Port)

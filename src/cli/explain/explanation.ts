@@ -15,6 +15,7 @@ import {
   type ServiceRow,
   type TagCheckRow,
 } from './facts.js'
+import type { AgentReport } from './agent-reports.js'
 import { longerNames } from './longer-names.js'
 import type { DnsVerdict } from './verdict.js'
 import type { ChangeRow } from '../changes/report.js'
@@ -53,6 +54,8 @@ export interface InstanceExplanation {
   readonly TagsFromChecks: Readonly<Record<string, TagCheckRow>>
   readonly ACL: 'disabled' | 'allowed' | 'denied' | 'unknown'
   readonly Names: readonly DnsName[]
+  /** Omitted if its node has no agent. */
+  readonly Agent?: AgentReport
   readonly LastChange?: ChangeRow
 }
 
@@ -69,7 +72,8 @@ export interface DnsExplanation {
   readonly LastChange?: ChangeRow
 }
 
-export function explain(facts: Facts): DnsExplanation {
+/** @param reports by node */
+export function explain(facts: Facts, reports: ReadonlyMap<string, AgentReport>): DnsExplanation {
   const { verdict, instances, dns } = facts
   const names = namesByInstance(facts)
   return {
@@ -82,6 +86,7 @@ export function explain(facts: Facts): DnsExplanation {
       const problem = facts.isComplete || instance.isInCatalog || instance.denial ? syncProblem(instance) : undefined
       const isKnown = typeof declared !== 'string'
       const isCompared = isKnown && service !== declared
+      const Agent = reports.get(node)
       return {
         ID: service.ID,
         Node: node,
@@ -98,6 +103,7 @@ export function explain(facts: Facts): DnsExplanation {
         TagsFromChecks: (isKnown ? declared.TagsFromChecks : undefined) ?? {},
         ACL: aclDecision(instance, dns),
         Names: names.get(instance) ?? [],
+        ...(Agent && { Agent }),
       }
     }),
     Notes: [...verdictNotes(facts), ...facts.notes],
