@@ -85,6 +85,7 @@ export class ChangeRecorder {
       Server: this.#deps.server,
       Kind: change.Kind,
       Action: change.Action.slice(0, maxTextLength),
+      Previous: change.Previous?.slice(0, maxTextLength),
       Node: change.Node,
       Service: change.Service,
       ServiceID: change.ServiceID,

@@ -24,6 +24,8 @@ export interface Change {
   readonly Kind: ChangeKind
   /** Such as `registered`, or a check's new status. */
   readonly Action: string
+  /** The status of a check, or the state of an agent, before the change; `none` for a new check. */
+  readonly Previous?: string | undefined
   readonly Node?: string | undefined
   readonly Service?: string | undefined
   readonly ServiceID?: string | undefined

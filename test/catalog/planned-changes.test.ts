@@ -128,6 +128,32 @@ t.test('each write is described by the changes that do not follow from another',
   }
 })
 
+t.test('the change of a check or an agent has the previous state', async t => {
+  const store = openMemoryStore()
+  const catalog = await Catalog.open({ store, clock: systemClock })
+  t.teardown(() => store.close())
+  const transitions: string[] = []
+  catalog.observeCommits(writes => {
+    for (const { Kind, Previous, Action } of plannedChanges(catalog, writes, []))
+      if (Previous !== undefined) transitions.push(`${Kind} ${Previous} ${Action}`)
+    return undefined
+  })
+  for (const [, command] of steps) await catalog.execute(command)
+  t.strictSame(transitions, [
+    'check critical passing',
+    'check passing critical',
+    'check critical deregistered',
+    'node alive failed',
+    'node failed alive',
+    'node alive restarting',
+    'node restarting alive',
+    'node alive removed',
+    'node alive left',
+    'check passing deregistered',
+    'check none passing',
+  ])
+})
+
 t.test('only a prefix of the ID of a prepared query is recorded, and only once the write is committed', async t => {
   const store = openMemoryStore()
   const catalog = await Catalog.open({ store, clock: systemClock })

@@ -86,6 +86,29 @@ t.test('a token sees only the changes that it may read, and the actor only with 
   )
 })
 
+t.test('the changes of a service can include the deployments on its nodes', async t => {
+  const served = await serve(t, {}, { acl: true })
+  const nodes = 'node_prefix "" { policy = "read" }'
+  const { secret } = await tokenWith(served, 'web', `${nodes} service "web" { policy = "read" }`)
+  for (const [node, name] of Object.entries({ a: 'web', b: 'db' })) {
+    await served.catalog.execute(register({ node, address: '10.0.0.1', service: { id: name, name } }))
+    served.recordChange({ Kind: 'node', Action: 'deployed', Node: node, Services: [] }, {})
+  }
+  for (const [query, expected] of Object.entries({
+    'service=web': ['web on a registered'],
+    'service=WEB&deployments': ['web on a registered', 'a deployed'],
+    // The token may not know where this service runs.
+    'service=db&deployments': [],
+  }))
+    t.strictSame(lines(await changes(served, query, secret)), expected, query)
+})
+
+t.test('a response has the period that the log covers', async t => {
+  const { get, settings } = await serve(t)
+  const body = JSON.parse((await get('/v1/changes')).body) as Record<'Time' | 'RetainedSince', string>
+  t.equal(Date.parse(body.Time) - Date.parse(body.RetainedSince), settings.changeLog.maxAge)
+})
+
 t.test('each kind of change requires the permission to read its object', async t => {
   const table: readonly (readonly [Partial<ChangeEntry>, ...string[]])[] = [
     [{ Kind: 'node' }, 'node:read:n'],

@@ -23,7 +23,15 @@ export function memberChange(plan: PlannedRows, key: string): Change | undefined
   const node = (after ?? before)?.info.name
   if (action === undefined || node === undefined) return undefined
   const detail = action === 'joined' ? `at ${after?.info.address ?? ''}` : undefined
-  return { Kind: 'node', Action: action, Node: node, Services: serviceNames(plan.state, node), Detail: detail }
+  const previous = before?.state === 'alive' ? (before.absence?.reason ?? 'alive') : before?.state
+  return {
+    Kind: 'node',
+    Action: action,
+    Previous: previous,
+    Node: node,
+    Services: serviceNames(plan.state, node),
+    Detail: detail,
+  }
 }
 
 function memberAction(before: MemberData | undefined, after: MemberData | undefined): string | undefined {

@@ -56,6 +56,7 @@ function statusChange(plan: PlannedRows, before: Check | undefined, after: Check
   return {
     Kind: 'check',
     Action: after?.status ?? 'deregistered',
+    Previous: before?.status ?? 'none',
     ...owner,
     ID: id,
     Name: check.name,

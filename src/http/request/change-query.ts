@@ -20,16 +20,27 @@ export interface ChangeSelection {
   readonly matches: (entry: ChangeEntry) => boolean
 }
 
-/** @throws MusterError HTTP_PARAMETER */
-export function readChangeSelection(query: RequestQuery, now: number): ChangeSelection {
+/**
+ * @param nodesOf returns the nodes that have an instance of a service
+ * @throws MusterError HTTP_PARAMETER
+ */
+export function readChangeSelection(
+  query: RequestQuery,
+  now: number,
+  nodesOf: (service: string) => readonly string[] = () => [],
+): ChangeSelection {
   const text = query.first('limit')
   const limit = text === '' ? defaultLimit : Number(text)
   if (!Number.isInteger(limit) || limit < 1 || limit > maxChangesPerResponse)
     throw invalid('limit', text, `a number from 1 to ${maxChangesPerResponse}`)
   const [service, node, accessor] = [query.first('service'), query.first('node'), query.first('accessor').toLowerCase()]
   const prefix = query.has('key') ? query.first('key') : undefined
+  const withDeployments = query.flag('deployments', 'Invalid value for deployments: use true or false')
+  const hosts = new Set(withDeployments ? nodesOf(service).map(name => name.toLowerCase()) : [])
+  const isHostDeployment = ({ Action, Node = '' }: ChangeEntry): boolean =>
+    Action === 'deployed' && hosts.has(Node.toLowerCase())
   const matchesObject = (entry: ChangeEntry): boolean =>
-    (service === '' || concernsService(entry, service))
+    (service === '' || concernsService(entry, service) || isHostDeployment(entry))
     && (node === '' || sameName(entry.Node ?? '', node))
     && (prefix === undefined || (entry.Kind === 'key' && entry.Name?.startsWith(prefix) === true))
   const matchesToken = ({ Kind, ID, Actor }: ChangeEntry): boolean =>
@@ -46,7 +57,9 @@ export function readChangeSelection(query: RequestQuery, now: number): ChangeSel
   return {
     timeout,
     // The change of a node with too many services to list concerns every service.
-    mayMatch: line => (hasService(line) || !line.includes('"Service')) && hasOther(line),
+    mayMatch: line =>
+      (hasService(line) || !line.includes('"Service') || (withDeployments && line.includes('"deployed"')))
+      && hasOther(line),
     since,
     until,
     limit,

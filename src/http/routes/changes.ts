@@ -18,6 +18,7 @@ import { agentHeader } from '../middleware/forwarding.js'
 
 const parameters = {
   service: 'Only the changes of this service, and of the nodes that had it.',
+  deployments: 'With `service`, also the `deployed` entries of the nodes that have an instance of it now.',
   node: 'Only the changes on this node.',
   key: 'Only the changes of the keys with this prefix.',
   accessor: 'Only the changes by or of the token whose accessor ID starts with this. Requires `acl:read`.',
@@ -36,7 +37,7 @@ export const changeRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List recent changes',
       details:
-        '`Changes` has the [entries](../change-log.md), oldest first. `Unresponsive` names the servers whose entries are missing unless another server has a copy, and `Truncated` is true if more than `limit` match.',
+        '`Changes` has the [entries](../change-log.md), oldest first. `Unresponsive` names the servers whose entries are missing unless another server has a copy, and `Truncated` is true if more than `limit` match. `Time` is the current time on the server, and `RetainedSince` is the time before which its entries have expired.',
       parameters: {
         ...parameters,
         local: "Only this server's own entries.",
@@ -75,7 +76,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   const filter = new ChangeFilter(caller)
   if (!filter.canReadAny) {
     const headers = aclFilterHeaders({ leftOut: true, isEmpty: true }, caller, changeResources, selectedReads(request))
-    return json({ Changes: [], Truncated: false, Unresponsive: [], Cursor: '' }, 200, headers)
+    return json({ Changes: [], Truncated: false, Unresponsive: [], Cursor: '', ...logTimes(deps) }, 200, headers)
   }
   const others = query.has('local') ? [] : changeLog.otherServers()
   const own = { name: settings().nodeName }
@@ -104,6 +105,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     Truncated: entries.length > limit || results.some(result => result?.isTruncated),
     Unresponsive: servers.flatMap(({ name }, at) => (results[at] === undefined ? filter.serverName(name) : [])).sort(),
     Cursor: mergeCursors([query.first('after'), ...results.map(result => result?.cursor ?? '')]),
+    ...logTimes(deps),
   }
   // The header must not reveal whether a name that the caller may not read has any entries.
   const selectsHidden = (['service', 'node', 'key'] as const).some(
@@ -113,14 +115,26 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   return json(body, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, changeResources))
 }
 
+/** With these, a client can tell a time without changes from a time that the log does not cover. */
+function logTimes({ clock, settings }: RouteDeps): Readonly<Record<'Time' | 'RetainedSince', string>> {
+  const now = clock.now()
+  const retainedSince = Math.max(0, now - settings().changeLog.maxAge)
+  return { Time: new Date(now).toISOString(), RetainedSince: new Date(retainedSince).toISOString() }
+}
+
 async function readOwn(
-  { clock }: RouteDeps,
+  { catalog, clock }: RouteDeps,
   changeLog: ChangeLogs,
   request: ApiRequest,
   signal: AbortSignal,
 ): Promise<ServerChanges> {
   const { query } = request
-  const selection = readChangeSelection(query, clock.now())
+  const nodesOf = (name: string): readonly string[] =>
+    catalog.health
+      .instances(name)
+      .filter(({ service }) => request.caller.authorizer.allows('service', 'read', service.name))
+      .map(({ node }) => node.node)
+  const selection = readChangeSelection(query, clock.now(), nodesOf)
   const filter = new ChangeFilter(request.caller)
   const { entries, isTruncated, cursor } = await changeLog.read(
     {

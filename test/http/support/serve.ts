@@ -17,6 +17,7 @@ import { recordCommits } from '../../changes/support.js'
 /** A running HTTP API over a real catalog, with a fake agent and membership. */
 export interface Served {
   readonly server: HttpServer
+  readonly recordChange: ChangeLogs['record']
   readonly agent: FakeAgentApi
   readonly catalog: Catalog
   readonly membership: FakeMembership
@@ -111,6 +112,7 @@ export async function serve(
   })
   const port = server.addresses.find(({ kind }) => kind === 'tcp')?.port ?? 0
   return {
+    recordChange: recorder.record,
     server,
     agent,
     catalog,
