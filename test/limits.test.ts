@@ -58,6 +58,7 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of each string in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
+  'Entries that the web UI loads for the bars of one service': 'ui/history/use-history maxHistoryEntries',
   'Searches of the change log that run at once. One caller may use half of this limit.':
     'changes/search-turns maxSearches',
   'Characters of a filter': 'lib/filter/parse maxExpressionLength',

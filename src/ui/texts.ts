@@ -69,6 +69,25 @@ export const texts = {
     unresponsive: (servers: string) =>
       `No response from ${servers}. Changes recorded there are missing unless another server has copied them.`,
   },
+  history: {
+    label: (parts: string) => `Last 24 hours: ${parts}`,
+    states: {
+      passing: 'passing',
+      warning: 'warning',
+      critical: 'critical',
+      maintenance: 'maintenance',
+      unregistered: 'not registered',
+      unknown: 'unknown',
+    },
+    period: (state: string, from: string, to: string) => `${state} from ${from} to ${to}`,
+    deployment: 'deployment',
+    deployed: (revision: string, time: string) => `deployed at ${time}: ${revision}`,
+    legend: 'Legend of the bars',
+    axis: ['24 h ago', '12 h ago', 'now'],
+    unavailable: 'The past is unknown, because the change log is not available.',
+    truncated: 'The service has too many changes to load, so the earlier hours are unknown.',
+    oldServer: 'The server is older than 0.7.0, so the bars have no deployments, and more of the past is unknown.',
+  },
   sync: {
     denied: (kind: string, id: string, permission: string) =>
       `The ${kind} ${id} is not synced to the catalog, which requires ${permission}`,

@@ -9,7 +9,7 @@ setInterval(() => {
 const { units } = texts
 
 /** Formats milliseconds in at most two units: `3 min`, `2 h 5 min`, `4 d 1 h`. */
-function spanText(ms: number): string {
+export function spanText(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000))
   if (seconds < 60) return `${seconds} ${units.second}`
   const minutes = Math.floor(seconds / 60)

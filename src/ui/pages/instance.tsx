@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
@@ -30,6 +31,8 @@ interface InstanceProps {
   readonly agent: 'reachable' | 'lost' | 'none'
   /** Of the agents of all instances. */
   readonly reports: Live<FleetJson>
+  /** The bar of its last 24 hours. */
+  readonly history: ComponentChildren
 }
 
 /** A row that expands to an instance's origin, checks and actions. */
@@ -38,6 +41,7 @@ export function InstanceDetails({
   isOpen,
   agent,
   reports,
+  history,
 }: InstanceProps) {
   const [open, setOpen] = useState(isOpen)
   const address = Service.Address === '' ? Node.Address : Service.Address
@@ -59,6 +63,7 @@ export function InstanceDetails({
         <span>{words.onNode(Node.Node)}</span>
         {reason !== undefined && <span class="faint">{reason}</span>}
         <ProblemCount reports={reports} node={Node.Node} />
+        {history}
       </summary>
       {open && <Contents instance={{ Node, Service, Checks: checks }} agent={agent} reports={reports} />}
     </details>

@@ -6,6 +6,8 @@ import { Copyable } from '../components/copy.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { InstanceJson, MemberJson, AgentSelfJson } from '../types.js'
+import { HistoryBar, HistoryLegend } from '../history/bar.js'
+import { instanceKey, useHistory } from '../history/use-history.js'
 import { useReports } from './agent-report.js'
 import { Changes } from './changes.js'
 import { Overrides, removesService } from './overrides.js'
@@ -29,7 +31,7 @@ export function ServicePage({ name }: { readonly name: string }) {
             {members.state === 'loading' ? (
               <section />
             ) : (
-              <Instances name={name} instances={instances} members={members} />
+              <Instances key={`${datacenter.value}/${name}`} name={name} instances={instances} members={members} />
             )}
             <Names name={name} instances={instances} version={live.state === 'ready' ? live.index : ''} />
           </div>
@@ -53,6 +55,7 @@ function Instances({
   readonly members: Live<readonly MemberJson[]>
 }) {
   const reports = useReports({ service: name })
+  const history = useHistory(name, instances)
   const selectedCheck = queryParam('check')
   const isBad = ({ Checks }: InstanceJson): boolean => Checks.some(({ Status }) => Status !== 'passing')
   const sorted = instances.toSorted((a, b) => Number(isBad(b)) - Number(isBad(a)))
@@ -61,13 +64,15 @@ function Instances({
   return (
     <section aria-labelledby="instances">
       <h2 id="instances">{words.passing(instances.filter(one => !isBad(one)).length, instances.length)}</h2>
+      <HistoryLegend notes={history.notes} />
       {sorted.map((instance, at) => (
         <InstanceDetails
-          key={`${instance.Node.Node}/${instance.Service.ID}`}
+          key={instanceKey(instance)}
           instance={instance}
           isOpen={selectedCheck === '' ? at < maxOpen : isSelected(instance)}
           agent={agentOf(instance, members)}
           reports={reports}
+          history={<HistoryBar history={history.byInstance.get(instanceKey(instance))} />}
         />
       ))}
     </section>
