@@ -63,9 +63,10 @@ function taskOf(names) {
   }
 }
 
-/** A model test and the search of operations may be given any number of steps, and always run all of them. */
+/** A model test, the search of operations and the random commits may be given any number of steps, and run them all. */
 function hasChosenLength(file) {
   const { MODEL_STEPS, OPERATIONS, OPERATIONS_SHORTEN, TEST_SEED } = process.env
+  if (file.startsWith('test/deployments/job/')) return isLong(file)
   return Boolean(
     file.startsWith('test/operations/') ? isLong(file) || OPERATIONS || OPERATIONS_SHORTEN || TEST_SEED : MODEL_STEPS,
   )

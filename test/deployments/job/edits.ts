@@ -1,0 +1,263 @@
+/**
+ * The edits of which commits consist. An edit need not check its effect: the caller draws again if a harmless edit does
+ * harm, or a harmful edit does none.
+ */
+import { fileNames, NoChoice, type Draft } from './draft.js'
+import {
+  aliasTarget,
+  checkId,
+  closedPort,
+  hosts,
+  hostsOf,
+  networkKinds,
+  ofType,
+  portsOf,
+  server,
+  type Check,
+  type Repository,
+  type Service,
+  type Template,
+} from './repository.js'
+
+type Edit = (draft: Draft) => unknown
+
+const onAgent = (service: Service): boolean => service.isExternal !== true
+const isExternal = (service: Service): boolean => !onAgent(service)
+const isTtl = (check: Check): boolean => check.kind === 'ttl'
+const isTagCheck = (check: Check): boolean => check.target === 'primary'
+const hasTagCheck = (service: Service): boolean => service.tagCheck !== undefined
+const hasRoom = (service: Service): boolean => onAgent(service) && service.checks.length < 3
+const hasHostDirectory = (service: Service): boolean => onAgent(service) && service.directory !== 'common'
+
+/** Gives a TTL check its ID explicitly, so that the new check does not renumber it. */
+function addCheck(draft: Draft, check: Check, services = draft.services(hasRoom)): void {
+  const isFirst = draft.choices.chance(0.3)
+  for (const service of services) {
+    for (const ttl of service.checks.filter(isTtl)) ttl.id = checkId(service, ttl)
+    service.checks.splice(isFirst ? 0 : service.checks.length, 0, structuredClone(check))
+  }
+}
+
+function assign<Target extends object>(targets: readonly Target[], change: Partial<Target>): void {
+  for (const target of targets) Object.assign(target, structuredClone(change))
+}
+
+function freeHost(draft: Draft, { name }: Service) {
+  const used = draft.definitions.filter(one => one.name === name).flatMap(hostsOf)
+  return draft.choices.pick(hosts.filter(host => !used.includes(host)))
+}
+
+export const harmlessEdits = {
+  'add a service': draft => draft.add(draft.newService()),
+  'remove a service': draft => {
+    if (new Set(ofType(draft.definitions, 'service').map(({ name }) => name)).size < 6) throw new NoChoice()
+    draft.remove(draft.services())
+  },
+  'add an instance': draft => {
+    const service = draft.choices.pick(draft.services(hasHostDirectory))
+    draft.definitions.push({ ...structuredClone(service), directory: freeHost(draft, service) })
+  },
+  'move a service to another machine': draft => {
+    const service = draft.choices.pick(draft.services(hasHostDirectory))
+    service.directory = freeHost(draft, service)
+  },
+  'move a service into or out of common': draft => {
+    const copies = draft.copies('service', onAgent)
+    const service = draft.choices.pick(copies)
+    const omitted = draft.choices.pick([...hosts, undefined])
+    const directories = service.directory === 'common' ? hosts.filter(host => host !== omitted) : ['common' as const]
+    draft.remove(copies)
+    draft.definitions.push(...directories.map(directory => ({ ...structuredClone(service), directory })))
+  },
+  'move a definition to another file': draft => {
+    const type = draft.choices.pick(['service', 'service', 'node check', 'template', 'watch', 'key'])
+    assign(draft.copies(type), { file: draft.choices.pick(fileNames) })
+  },
+  'change the port of a service': draft => {
+    for (const service of draft.services()) service.port = draft.choices.pick(portsOf(service.name))
+  },
+  'change the tags of a service': draft => {
+    assign(draft.services(), { tags: ['blue', 'v2'].filter(() => draft.choices.chance(0.5)) })
+  },
+  'add a check': draft => {
+    addCheck(draft, draft.polledCheck())
+  },
+  'add a daily check': draft => {
+    addCheck(draft, { ...draft.polledCheck('stable'), options: { interval: '24h', status: 'passing' } })
+  },
+  'add an alias': draft => {
+    addCheck(draft, draft.check('alias'))
+  },
+  'add a TTL check': draft => {
+    const id = `heartbeat-${draft.choices.serial()}`
+    addCheck(draft, { ...draft.ttlCheck(id), id, options: { status: 'passing' } })
+  },
+  'add an advisory check that fails': draft => {
+    addCheck(draft, { ...draft.polledCheck(), isBroken: true, options: { interval: '2s', advisory: true } })
+  },
+  'edit a check': draft => {
+    const change = draft.choices.pick([{ timeout: `${10 + (draft.choices.serial() % 50)}s` }, { notes: 'Edited.' }])
+    for (const check of draft.checks(({ options }) => 'notes' in change || 'interval' in options))
+      check.options = { ...check.options, ...change }
+  },
+  'remove a check': draft => {
+    const services = draft.services(({ checks }) => checks.length > 1)
+    const removed = draft.checks(() => true, services)
+    for (const service of services) service.checks = service.checks.filter(check => !removed.includes(check))
+  },
+  'replace a check': draft => {
+    assign(
+      draft.services(service => onAgent(service) && service.checks.length === 1),
+      { checks: [draft.polledCheck('application')] },
+    )
+  },
+  'edit a script': draft => {
+    assign(
+      draft.scripts(() => true),
+      { version: draft.choices.serial() },
+    )
+  },
+  'add or replace a tag check': draft => {
+    assign(draft.services(onAgent), { tagCheck: draft.check(draft.choices.pick(['http', 'script']), 'primary') })
+  },
+  'remove a tag check': draft => {
+    assign(draft.services(hasTagCheck), { tagCheck: undefined })
+  },
+  'add a node check': draft => draft.add(draft.newNodeCheck()),
+  'add a template': draft => draft.add(draft.newTemplate()),
+  'add a template with its key': draft => {
+    const key = draft.newKey()
+    draft.definitions.push(key)
+    draft.add(draft.newTemplate(key.name))
+  },
+  'add a watch': draft => draft.add(draft.newWatch()),
+  'edit a template or a watch': draft => {
+    assign(draft.copies(draft.choices.pick(['template', 'watch'])), { version: draft.choices.serial() })
+  },
+  'remove a node check, template, watch or key': draft => {
+    draft.remove(draft.copies(draft.choices.pick(['node check', 'template', 'watch', 'key'])))
+  },
+  'add a key': draft => draft.definitions.push(draft.newKey()),
+  'change a key': draft => {
+    assign(draft.copies('key'), { value: String(draft.choices.serial()) })
+  },
+  'add an external service': draft => draft.definitions.push(draft.newExternalService()),
+  'add a check to an external service': draft => {
+    const check = draft.check(draft.choices.pick(networkKinds))
+    const services = draft.services(service => isExternal(service) && service.checks.length < 3)
+    addCheck(draft, { ...check, options: { ...check.options, status: 'passing' } }, services)
+  },
+  'change a setting': draft => {
+    const name = draft.choices.pick(['node-meta', 'dns-ttl'])
+    const version = draft.choices.serial()
+    const copies = ofType(draft.definitions, 'settings').filter(one => one.name === name)
+    if (copies.length > 0) assign(copies, { version })
+    else draft.add({ type: 'settings', name, directory: draft.location().directory, file: `${name}.json5`, version })
+  },
+} satisfies Record<string, Edit>
+
+const templateDefect = (draft: Draft, { hasCheck }: Template): NonNullable<Template['defect']> =>
+  draft.choices.pick(['failing command', 'missing key', hasCheck ? 'rejected output' : 'syntax error'])
+
+export const harmfulEdits = {
+  'add a service whose check fails': draft =>
+    draft.add({ ...draft.newService(), checks: [{ ...draft.polledCheck(), isBroken: true }] }),
+  'add a check that fails': draft => {
+    addCheck(draft, { ...draft.polledCheck(), isBroken: true })
+  },
+  'break a check': draft => {
+    assign(
+      draft.checks(check => !isTtl(check)),
+      { isBroken: true },
+    )
+  },
+  'break a script': draft => {
+    assign(
+      draft.scripts(check => !isTagCheck(check)),
+      { isBroken: true },
+    )
+  },
+  'give a service a wrong port': draft => {
+    assign(draft.services(onAgent), { port: closedPort })
+  },
+  'renumber a TTL check': draft => {
+    const check = draft.polledCheck()
+    for (const { checks } of draft.services(({ checks }) => checks.some(isTtl))) checks.push(structuredClone(check))
+  },
+  'rename a TTL check': draft => {
+    const services = draft.services(({ checks }) => checks.some(isTtl))
+    for (const { name, checks } of services) assign(checks.filter(isTtl).slice(0, 1), { id: `${name}-alive` })
+  },
+  'change the ID that an alias refers to': draft => {
+    assign(
+      ofType(draft.definitions, 'service').filter(({ name }) => name === aliasTarget),
+      { id: 'sshd' },
+    )
+  },
+  'break a tag check': draft => {
+    assign(
+      draft.copies('service', hasTagCheck).flatMap(({ tagCheck }) => tagCheck ?? []),
+      { isBroken: true },
+    )
+  },
+  'break the script of a tag check': draft => {
+    assign(draft.scripts(isTagCheck), { isBroken: true })
+  },
+  'add a node check that fails': draft => {
+    const nodeCheck = draft.newNodeCheck()
+    draft.add({ ...nodeCheck, check: { ...nodeCheck.check, isBroken: true } })
+  },
+  'add a template that fails': draft => {
+    const template = draft.newTemplate()
+    draft.add({ ...template, defect: templateDefect(draft, template) })
+  },
+  'break a template': draft => {
+    const copies = draft.copies('template')
+    // The new version changes the output, without which the command would not run.
+    assign(copies, { defect: templateDefect(draft, draft.choices.pick(copies)), version: draft.choices.serial() })
+  },
+  'give a key a value that a template rejects': draft => {
+    assign(draft.copies('key'), { value: 'ten' })
+  },
+  'remove a key that a template reads': draft => {
+    draft.remove(draft.copies('key'))
+  },
+  'add a watch that fails': draft =>
+    draft.add({ ...draft.newWatch(), defect: draft.choices.pick(['missing handler', 'failing handler']) }),
+  'break a watch': draft => {
+    assign(draft.copies('watch'), { defect: draft.choices.pick(['missing handler', 'failing handler']) })
+  },
+  'give an external service a wrong port': draft => {
+    assign(draft.services(isExternal), { port: closedPort })
+  },
+  'add a bad file': draft => {
+    const defect = draft.choices.pick(['invalid', 'not read', 'needs a restart', 'conflicts with a local file'])
+    draft.add({ type: 'bad file', name: defect, ...draft.location(), defect })
+  },
+} satisfies Record<string, Edit>
+
+/** The first commit, to which almost every edit applies. */
+export function firstRepository(draft: Draft): Repository {
+  const service = (name: string, directory: Service['directory'], checks: Check[]): Service => {
+    return { type: 'service', name, directory, file: 'a.json5', port: portsOf(name)[0], tags: [], checks }
+  }
+  const db = {
+    ...service('db', 'client1', [draft.check('tcp')]),
+    tagCheck: draft.check(draft.choices.pick(['http', 'script']), 'primary'),
+  }
+  const worker = service('worker', 'client2', [draft.ttlCheck('service:worker')])
+  const key = draft.newKey()
+  return [
+    service(aliasTarget, 'common', [draft.check('tcp')]),
+    { ...service('web', 'common', [draft.check('http'), draft.check('script', 'stable')]), tags: ['blue'] },
+    db,
+    { ...structuredClone(db), directory: 'client2' },
+    worker,
+    { ...structuredClone(worker), directory: server },
+    service('cart', 'client1', [draft.check('script'), draft.check('alias')]),
+    draft.newExternalService(),
+    key,
+    { ...draft.newTemplate(key.name), hasSource: false, hasCheck: true, hasWait: true },
+    draft.newWatch(),
+  ]
+}

@@ -1,0 +1,17 @@
+import assert from 'node:assert'
+import t from 'tap'
+import { checkSteps } from './check-steps.js'
+import { Scenario } from './steps.js'
+
+void t.test('the job passes harmless commits, and confines harmful ones to one machine', t => {
+  // With this seed, the commit breaks the daily script check of web, which runs on every host.
+  const scenario = new Scenario(1)
+  scenario.drain('web@client1')
+  assert.ok(scenario.deployHarmful(['break a script']))
+  scenario.restart('client2')
+  assert.ok(scenario.deployHarmless(['change a setting']))
+  scenario.failInstance('db@client1')
+  scenario.deployRepair('revert')
+  assert.ok(scenario.deployHarmless(['move a service to another machine', 'change a key'], 2))
+  return checkSteps(t, scenario.steps)
+})
