@@ -31,12 +31,9 @@ export const changedEntry = (entry: ServiceEntry, change: Partial<ServiceEntry>)
   return new ServiceEntry({ definition, origin, registered, tagStatuses, ...change })
 }
 
-/** The statuses of the tags for which a new definition still has a check of the same kind. */
-export function remainingTagStatuses(before: ServiceEntry, next: ServiceDefinition): ReadonlyMap<string, TagStatus> {
-  const kindOf = ({ tagChecks }: ServiceDefinition, tag: string) =>
-    tagChecks?.find(one => one.tag === tag)?.check.kind.type
-  return new Map([...before.tagStatuses].filter(([tag]) => kindOf(before.registered, tag) === kindOf(next, tag)))
-}
+/** The statuses of the tags that still have a check. An edited check replaces its status with its first result. */
+export const remainingTagStatuses = (before: ServiceEntry, next: ServiceDefinition): ReadonlyMap<string, TagStatus> =>
+  new Map([...before.tagStatuses].filter(([tag]) => next.tagChecks?.some(one => one.tag === tag) === true))
 
 /** Creates an entry with the tags whose checks pass. */
 export function entryOf(registered: ServiceDefinition, origin: EntryOrigin, tagStatuses = noTagStatuses): ServiceEntry {

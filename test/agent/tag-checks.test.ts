@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
@@ -12,6 +14,25 @@ t.test('the agent is ready only once the tags that tags_from_checks derives are 
   const { agent, catalog } = await startNode(t, agentDirs(t, { 'db.json': declare(port) }))
   const tags = await until('the agent is ready', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
   t.strictSame(tags, ['primary'])
+})
+
+t.test('a tag stays while its check changes its kind', async t => {
+  const { port } = await startWebServer(t)
+  const at = agentDirs(t, { 'db.json': declare(port) })
+  const { agent } = await startNode(t, at)
+  await until('the agent is ready', () => agent.settled().ready)
+  const primary = { tcp: `127.0.0.1:${port}`, interval: '1h' }
+  fs.writeFileSync(
+    path.join(at.conf, 'db.json'),
+    JSON.stringify({ service: { name: 'db', tags_from_checks: { primary } } }),
+  )
+  const tags = new Promise(resolve => {
+    agent.onReload(() => {
+      resolve(agent.services().get('db')?.definition.tags)
+    })
+  })
+  await agent.reload('api')
+  t.strictSame(await tags, ['primary'])
 })
 
 for (const [stop, grace, isAnnounced, expected] of [

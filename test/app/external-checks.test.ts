@@ -88,6 +88,20 @@ t.test('the leader writes a status at once, and an output after check_update_int
   await waitFor(dc, /^critical checked by s1/)
 })
 
+t.test('a check that is added to a healthy instance leaves it healthy until its first result', async t => {
+  const [dc, web] = await Promise.all([openDatacenter(t), startWebServer(t)])
+  const server = await dc.start(rds(http(web)))
+  const { checks } = checksOf(t, server)
+  await waitFor(dc, /^passing/)
+  await checks.stop()
+  server.write(rds(http(web, { id: 'b' }), { id: 'c', ttl: '1h' }))
+  await waitFor(dc, /^passing $/, 'b')
+  t.equal(resultOf(dc, 'c'), 'critical ', 'a TTL check has no first result to wait for')
+  web.status = 500
+  checksOf(t, server)
+  await waitFor(dc, /^critical checked by/, 'b')
+})
+
 t.test('a new leader continues from the stored status, and needs all failures of the threshold', async t => {
   const [dc, web] = await Promise.all([openDatacenter(t), startWebServer(t)])
   const files = rds(http(web, { failures_before_critical: 4 }))

@@ -1,7 +1,9 @@
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { CatalogCommand, CatalogReads } from '../../api.js'
+import { worstStatus } from '../../health.js'
 import { checkKey, nodeKey } from '../../keys.js'
+import { nodeNamed } from '../../named-node.js'
 import type { OriginData } from '../../tables/origins.js'
 import type { CheckData, NodeData, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
@@ -20,15 +22,16 @@ export interface DeclaredNodeData {
  * but the origin changed. Rejects with CATALOG_NODE_NAME_TAKEN if the node belongs to something else.
  */
 export const putDeclaredNode =
-  ({ node: data, services, checks }: DeclaredNodeData, origin: OriginData): CatalogCommand<boolean> =>
+  (declared: DeclaredNodeData, origin: OriginData): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
+      const { node: data, services, checks } = declared
       assertUnclaimed(draft, state, data)
       const node = upsertNode(draft, data)
       for (const service of services) draft.putService(service)
       for (const check of checks) {
         const stored = state.checks.get(node, check.id)
-        const { status, output } = stored ?? check
+        const { status, output } = stored ?? { ...check, status: initialStatus(state, declared, check) }
         draft.requireUnchanged(checkKey(node, check.id), stored?.modified)
         draft.putCheck({ ...check, status, output })
       }
@@ -41,6 +44,22 @@ export const putDeclaredNode =
       draft.requireUnchanged(nodeKey(node), draft.nodeNamed(node)?.modified)
       return isChanged
     })(state)
+
+/**
+ * A polled check that is added to existing instances leaves their status as it is until its first result, which the
+ * leader gets at once. It would otherwise remove healthy instances from DNS for that moment.
+ */
+function initialStatus(state: CatalogReads, { node, services }: DeclaredNodeData, check: CheckData): string {
+  const { serviceId, status, type } = check
+  if (status !== 'critical' || type === 'ttl' || nodeNamed(state, node.node)?.address !== node.address) return status
+  const isUnchanged = ({ id, name, address, port }: ServiceData): boolean => {
+    const stored = state.services.get(node.node, id)
+    return stored?.name === name && stored.address === address && stored.port === port
+  }
+  const covered = services.filter(({ id }) => serviceId === '' || id === serviceId)
+  if (!covered.every(isUnchanged)) return status
+  return worstStatus(state.checks.ofNode(node.node).filter(stored => stored.serviceId === serviceId))
+}
 
 function assertUnclaimed(draft: CatalogDraft, { members }: CatalogReads, { node, id }: NodeData): void {
   const taken = (message: string, hint: string): MusterError =>
