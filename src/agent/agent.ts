@@ -117,7 +117,8 @@ export class Agent implements AgentApi {
   }
   /** Undefined while the checks do not run, before the start and after the stop. */
   observeChecks(): readonly ObservedCheck[] | undefined {
-    return this.#phase === 'starting' || this.#phase === 'closed' ? undefined : observeChecks(this.#components)
+    if (this.#phase === 'starting' || this.#phase === 'closed') return undefined
+    return observeChecks(this.#components, this.settings.dns.onlyPassing)
   }
   rerunChecks(): void {
     rerunChecks(this.#components)

@@ -20,3 +20,7 @@ export class RunRecord implements Runs {
 }
 
 export const noRuns: Runs = new RunRecord()
+
+/** For a check whose status is a warning, where a warning has the effect of a failure. */
+export const asFailing = ({ latestAt, failingSince = latestAt }: Runs): Runs =>
+  latestAt === -Infinity ? noRuns : { latestAt, succeededAt: -Infinity, failingSince }

@@ -117,7 +117,9 @@ t.test('a revision is blamed for the scripts, tags, external nodes and watches t
   }
   let agent = await startAgent(t, { conf: { 'main.json': main, 'REVISION': 'aaa' } })
   t.match(await status(agent, 'aaa'), { code: 0 })
-  for (const name of ['check', 'tag', 'external', 'handler']) exitWith(name, 2)
+  for (const name of ['check', 'external', 'handler']) exitWith(name, 2)
+  // A warning is enough to remove a tag.
+  exitWith('tag', 1)
   deploy(agent, 'bbb', { 'watch.json': { watches: [{ type: 'nodes', args: args('handler') }] } })
   const failures = [
     'check "service:web" failed',

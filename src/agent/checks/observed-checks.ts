@@ -1,6 +1,7 @@
 import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
 import type { ObservedCheck } from '../../model/observed-check.js'
+import { asFailing } from '../../model/run-record.js'
 import { isAdvisory } from '../api.js'
 import type { LocalState } from '../local-state.js'
 import { fileKind } from '../sources/files/kind.js'
@@ -37,8 +38,14 @@ export function rerunChecks({ local, runner, tagChecks }: RunningChecks): void {
   tagChecks.rerun()
 }
 
-/** Returns the checks of files and containers that decide about traffic. */
-export function observeChecks({ local, runner, tagChecks }: RunningChecks): readonly ObservedCheck[] {
+/**
+ * Returns the checks of files and containers that decide about traffic.
+ * @param onlyPassing whether a warning removes an instance from DNS
+ */
+export function observeChecks(
+  { local, runner, tagChecks }: RunningChecks,
+  onlyPassing: boolean,
+): readonly ObservedCheck[] {
   const observed = [...tagChecks.observe()]
   for (const check of local.checks().values()) {
     const { id, definition, origin, type } = check
@@ -47,14 +54,15 @@ export function observeChecks({ local, runner, tagChecks }: RunningChecks): read
     // These never run, so there is nothing to wait for.
     if (!isFromFile && (type === 'ttl' || type === 'container')) continue
     const { key, version = '', kind } = checkKeyOf(definition)
+    const isHarmfulWarning = onlyPassing && check.status === 'warning'
     observed.push({
       key,
       version,
       kind: isFromFile ? kind : 'container',
       id,
       service: check.serviceName,
-      runs: runner.runsOf(id),
-      isCritical: check.status === 'critical',
+      runs: isHarmfulWarning ? asFailing(runner.runsOf(id)) : runner.runsOf(id),
+      isCritical: check.status === 'critical' || isHarmfulWarning,
       isInMaintenance: isInMaintenance(local, check.serviceId),
     })
   }

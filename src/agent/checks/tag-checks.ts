@@ -4,7 +4,7 @@ import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { ObservedCheck } from '../../model/observed-check.js'
-import { noRuns } from '../../model/run-record.js'
+import { asFailing, noRuns } from '../../model/run-record.js'
 import type { LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
 import { fileKind } from '../sources/files/kind.js'
@@ -90,13 +90,15 @@ export class TagChecks {
       if (service?.origin.source !== fileKind) return []
       return (service.definition.tagChecks ?? []).map(({ tag }): ObservedCheck => {
         const id = checkIdOf(serviceId, tag)
+        const runs = this.#runner?.runsOf(id) ?? noRuns
+        const status = service.tagStatuses.get(tag)?.status
         return {
           key: `tag ${id}`,
           kind: 'tag',
           id: tag,
           service: service.definition.name,
-          runs: this.#runner?.runsOf(id) ?? noRuns,
-          isCritical: service.tagStatuses.get(tag)?.status !== 'passing',
+          runs: status === 'warning' ? asFailing(runs) : runs,
+          isCritical: status !== 'passing',
           isInMaintenance: isInMaintenance(local, serviceId),
         }
       })
