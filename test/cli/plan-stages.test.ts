@@ -72,6 +72,12 @@ const cases: readonly Case[] = [
     'd|b|a c',
   ),
   edit(
+    'declared data alone is in the first stage, since it may fix a template',
+    {},
+    { a: service('web'), d: { kv: [{ key: 'k', value: 'v' }] } },
+    'a d|b c',
+  ),
+  edit(
     'the target of a new alias comes first',
     {},
     { a: service('proxy', { check: { alias_node: 'c', alias_service: 'db' } }), c: service('db') },

@@ -6,7 +6,7 @@ import { everywhere, harmsOf, initialConditions, instancesOf, servedNames, type 
 import { Job } from './job.js'
 import { Lookups } from './lookups.js'
 import { assertSettled, jobViolations } from './oracle.js'
-import { changedNames, hosts, loadedBy, server, type Host, type Repository } from './repository.js'
+import { hosts, type Host, type Repository } from './repository.js'
 import type { Outcome, Step } from './steps.js'
 
 /** Only a hang reaches this. */
@@ -124,8 +124,7 @@ class Run {
     const conditions = this.#conditions
     await this.#lookUpUntil(target)
     this.#fleet.reporting = [...instancesOf(before), ...instancesOf(target)]
-    const firstHosts = this.#firstHosts(before, target)
-    const result = await this.#job.run(expected === 'pass' ? longWait : shortWait, firstHosts)
+    const result = await this.#job.run(expected === 'pass' ? longWait : shortWait, [])
     this.#jobOutput = result.output
     this.#log(
       `  it has ${result.hasPassed ? 'passed' : 'failed'}, and copied to ${result.contacted.join(', ') || 'no host'}`,
@@ -137,20 +136,5 @@ class Run {
     await this.#lookups.select([])
     await this.#job.run(shortWait, hosts)
     if (hosts.some(host => this.#job.commitOn(host).id !== this.#head.id)) throw new Error('a host lacks the commit')
-  }
-
-  /** The arguments of the job. If it requires a host, this is the one that a careful operator would name. */
-  #firstHosts(before: Deployed, target: Deployed): readonly Host[] {
-    // The first commit only sets the fleet up, and its template needs the server's key.
-    if (before[server].length === 0) return [server]
-    if (!this.#job.needsHosts) return []
-    const harms = [...harmsOf(before, this.#conditions), ...harmsOf(target, this.#conditions)]
-    const existing = instancesOf(before).map(({ key }) => key)
-    const gained = instancesOf(target).find(({ key }) => !existing.includes(key))
-    const changed = hosts.find(
-      host => changedNames(loadedBy(before[host], host), loadedBy(target[host], host)).length > 0,
-    )
-    if (harmsOf(before, this.#conditions).some(({ isGlobal }) => isGlobal)) return [server]
-    return [harms[0]?.host ?? gained?.host ?? changed ?? server]
   }
 }

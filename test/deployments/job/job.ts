@@ -58,11 +58,6 @@ export class Job {
     return job
   }
 
-  /** Whether the job must be given the hosts of its first stage. */
-  get needsHosts(): boolean {
-    return this.#script.includes('${1:?')
-  }
-
   /** Returns the ID of the new commit. */
   async commit(repository: Repository, message: string): Promise<string> {
     for (const directory of ['common', 'hosts'])

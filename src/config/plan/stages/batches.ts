@@ -34,8 +34,9 @@ interface Wait {
 }
 
 /**
- * Orders the hosts so that one that gains a service precedes one that loses it, wherever that is possible. Declared
- * data comes as late as it can, because it affects the whole datacenter at once. Other ties are alphabetical, so that
+ * Orders the hosts so that one that gains a service precedes one that loses it, wherever that is possible. Hosts
+ * whose declared data changes share a stage, so they come as late as they can if they have other changes. Otherwise they
+ * come first, since the data may be the fix for a template on another host. Other ties are alphabetical, so that
  * the fix for a failed deployment reaches the same host first.
  */
 export function orderedBatches(hosts: readonly HostChanges[]): readonly Batch[] {
@@ -48,7 +49,9 @@ export function orderedBatches(hosts: readonly HostChanges[]): readonly Batch[] 
 function batchesOf(hosts: readonly HostChanges[]): readonly Batch[] {
   const sorted = hosts.toSorted((a, b) => compareText(a.host, b.host))
   const singles = sorted.filter(one => !one.changesData).map(one => [one])
-  return [...singles, sorted.filter(one => one.changesData)]
+  const data = sorted.filter(one => one.changesData)
+  const isOnlyData = data.every(({ edits, removals }) => edits.length + removals.length === 0)
+  return (isOnlyData ? [data, ...singles] : [...singles, data])
     .filter(members => members.length > 0)
     .map(members => ({
       hosts: members.map(one => one.host),
@@ -83,7 +86,8 @@ class PendingBatches {
   /** Removes and returns the batch that goes next. */
   shift(): Batch | undefined {
     for (let first = this.#batches[0]; first !== undefined; first = this.#batches[0]) {
-      const next = this.#batches.find(one => !one.changesData && !this.#waitOf(one)) ?? this.#unblock(first)
+      const next =
+        this.#batches.find(one => (one === first || !one.changesData) && !this.#waitOf(one)) ?? this.#unblock(first)
       if (next === undefined) continue
       this.#batches.splice(this.#batches.indexOf(next), 1)
       for (const service of new Set(next.gains)) {
