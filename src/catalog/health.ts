@@ -1,4 +1,4 @@
-import { isMaintenanceCheck, serfHealthCheckId, type CheckStatus } from '../model/catalog/health.js'
+import { isMaintenanceCheck, type CheckStatus } from '../model/catalog/health.js'
 import type { Check, Instance } from './types.js'
 
 /** The aggregated status of checks for `/v1/agent/health` and the UI; '' when a check has an unknown status. */
@@ -30,20 +30,4 @@ export function aggregatedStatus(checks: readonly CheckIdAndStatus[]): Aggregate
   if (checks.some(check => !isMaintenanceCheck(check.id) && !['passing', 'warning', 'critical'].includes(check.status)))
     return ''
   return checks.some(check => isMaintenanceCheck(check.id)) ? 'maintenance' : worstStatus(checks)
-}
-
-/** Whether an instance is in maintenance or on a failed node. Neither can be the result of a broken check. */
-export const isOutOfService = ({ checks }: Instance): boolean =>
-  checks.some(({ id, status }) => isMaintenanceCheck(id) || (id === serfHealthCheckId && status === 'critical'))
-
-/**
- * Selects the instances for `dns_config.serve_critical` when none is healthy. Those that only `only_passing` excludes
- * are better than critical ones.
- */
-export function lastResort(instances: readonly Instance[], ignoredChecks: readonly string[] = []): readonly Instance[] {
-  const usable = instances.filter(one => !isOutOfService(one))
-  const warning = usable.filter(({ checks }) =>
-    checks.every(({ id, status }) => status !== 'critical' || ignoredChecks.includes(id)),
-  )
-  return warning.length > 0 ? warning : usable
 }

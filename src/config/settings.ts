@@ -1,3 +1,4 @@
+import type { ServeCritical } from '../model/catalog/serve-critical.js'
 import type { ConsulVersionName } from '../consul-version.js'
 import type { AutopilotConfiguration } from '../model/catalog/autopilot.js'
 import type { Duration } from '../lib/time/duration.js'
@@ -81,7 +82,7 @@ export interface Settings {
     /** These three have keys like those of `serviceTtl`, in lowercase. */
     readonly prefer: Readonly<Record<string, 'node' | 'zone' | 'off'>>
     readonly preferMinInstances: Readonly<Record<string, number>>
-    readonly serveCritical: Readonly<Record<string, boolean>>
+    readonly serveCritical: Readonly<Record<string, ServeCritical>>
     readonly onlyPassing: boolean
     /** If unset, the DNS server's default truncation rules apply. */
     readonly enableTruncate: boolean | undefined

@@ -1,4 +1,5 @@
 import type { CatalogReads, Instance, Node, QueryClient, ResolvedQuery, Topic, ViewKind } from '../catalog/index.js'
+import { isOutOfService, type ServeCritical } from '../model/catalog/serve-critical.js'
 import type { Profile } from './profile.js'
 import type { AnswerSet, CriticalInstances, DnsRecord } from './records/records.js'
 import { serialOf } from './records/serial.js'
@@ -163,9 +164,9 @@ export class DnsLookupContext {
     return this.#usesFallback || this.#sources.access?.isTokenUnresolved === true
   }
 
-  /** Whether critical instances may be returned. An agent that knows only its own cannot tell that all are critical. */
-  servesCritical(service: string): boolean {
-    return !this.#usesFallback && this.profile.servesCritical(service)
+  /** When critical instances are returned. An agent that knows only its own cannot tell how many are healthy. */
+  serveCritical(service: string): ServeCritical {
+    return !this.#usesFallback && this.profile.serveCritical(service)
   }
 
   /** Whether a datacenter is the local one, which '' also denotes. */
@@ -260,7 +261,7 @@ export class DnsLookupContext {
     if (this.#sources.queries === undefined) return undefined
     if (this.#fetched.failed) this.unavailable = true
     if (this.#fetched.queries.has(name)) return this.#withoutOwnFailures(this.#fetched.queries.get(name))
-    const client = this.profile.servesAnyCritical ? { ...this.#client, withCritical: true } : this.#client
+    const client = { ...this.#client, ...this.profile.criticalRequest }
     const outcome = this.#sources.queries.resolve(name, client, this.profile.maxStale)
     if (!(outcome instanceof Promise)) return outcome
     this.pendingQueries.set(name, outcome)
@@ -305,7 +306,15 @@ export class DnsLookupContext {
       checks.flatMap(({ id, status }) => (status === 'critical' ? id : []))
     const isStillHealthy = (cached: Instance): boolean =>
       fallback.corrected([cached]).some(now => critical(now).every(id => critical(cached).includes(id)))
-    return { ...result, instances: result.instances.filter(one => !fallback.isOwn(one) || isStillHealthy(one)) }
+    const isStillInService = (cached: Instance): boolean =>
+      fallback.corrected([cached]).some(now => !isOutOfService(now.checks))
+    return {
+      ...result,
+      instances: result.instances.filter(one => !fallback.isOwn(one) || isStillHealthy(one)),
+      ...(result.critical && {
+        critical: result.critical.filter(one => !fallback.isOwn(one) || isStillInService(one)),
+      }),
+    }
   }
 
   /** Whether the catalog has the entry. If not, records that it must be fetched. */

@@ -1,4 +1,6 @@
+import type { QueryClient } from '../catalog/index.js'
 import type { Settings } from '../config/index.js'
+import type { ServeCritical } from '../model/catalog/serve-critical.js'
 import type { TruncationSettings } from './wire/truncate.js'
 import type { Zones } from './names.js'
 import { consulVersions, type ConsulVersion } from '../consul-version.js'
@@ -14,9 +16,9 @@ export interface Profile extends Zones, TruncationSettings {
   readonly serviceTtl: (service: string) => number
   readonly prefer: (service: string) => Settings['dns']['prefer'][string]
   readonly preferMinInstances: (service: string) => number
-  readonly servesCritical: (service: string) => boolean
-  /** Whether `servesCritical` is true for any service. */
-  readonly servesAnyCritical: boolean
+  readonly serveCritical: (service: string) => ServeCritical
+  /** The unhealthy instances that `serveCritical` needs from a prepared query of any service. */
+  readonly criticalRequest: Pick<QueryClient, 'withCritical' | 'withAllCritical'>
   readonly nodeName: string
   readonly locality: Settings['locality']
   readonly onlyPassing: boolean
@@ -43,8 +45,11 @@ export function profileOf(settings: Settings): Profile {
     serviceTtl: service => wholeSeconds(serviceTtl(service)),
     prefer: byService(dns.prefer, 'off'),
     preferMinInstances: byService(dns.preferMinInstances, 1),
-    servesCritical: byService(dns.serveCritical, false),
-    servesAnyCritical: Object.values(dns.serveCritical).includes(true),
+    serveCritical: byService<ServeCritical>(dns.serveCritical, false),
+    criticalRequest: {
+      ...(Object.values(dns.serveCritical).some(value => value !== false) && { withCritical: true }),
+      ...(Object.values(dns.serveCritical).some(value => typeof value === 'string') && { withAllCritical: true }),
+    },
     nodeName: settings.nodeName,
     locality: settings.locality,
     onlyPassing: dns.onlyPassing,

@@ -2,6 +2,7 @@ import type { Instance, Node } from '../catalog/index.js'
 import type { AnswerObserver, InstanceEndpoint } from './cache/answer-sets.js'
 import type { DnsLookupContext } from './lookup-context.js'
 import type { Proximity } from './records/nearby.js'
+import type { ServedInstances } from './records/serve-critical.js'
 import type { Responder } from './responder.js'
 import { completeName, nameParts, parseLabels, type NameParts } from './typed-name.js'
 import { headerSize, rcode, recordClass, recordType } from './wire/protocol.js'
@@ -10,6 +11,8 @@ interface TracedInstance {
   readonly instance: Instance
   /** The query types that get a record for it. */
   readonly types: string[]
+  /** Whether it is unhealthy, and selected because of `dns_config.serve_critical`. */
+  readonly isLastResort: boolean
   /** Where the instances are that `dns_config.prefer` returns instead of this one. */
   nearer?: Proximity
   /** From the A answer, or else from the AAAA answer. */
@@ -29,8 +32,8 @@ export interface NameTrace extends NameParts {
   readonly failure: 'token' | 'no-data' | 'recursors' | undefined
   /** The instances that the name selects. */
   readonly instances: readonly TracedInstance[]
-  /** Whether they are unhealthy, and returned because of `dns_config.serve_critical`. */
-  readonly isLastResort: boolean
+  /** The value of `dns_config.serve_critical`, if it has changed an answer. */
+  readonly serveCritical: ServedInstances['appliedSetting']
   readonly node: Node | undefined
   /** The datacenter of the entries, after any failover; '' for the local one. */
   readonly datacenter: string
@@ -43,15 +46,18 @@ class Recorder implements AnswerObserver {
   context: DnsLookupContext | undefined
   datacenter: string | undefined
   node: Node | undefined
-  selected: readonly Instance[] = []
-  isLastResort = false
+  selection: ServedInstances | undefined
   readonly answered = new Map<Instance, InstanceEndpoint | undefined>()
   readonly farther = new Map<Instance, Proximity>()
+
+  get selected(): readonly Instance[] {
+    return this.selection?.instances ?? []
+  }
 
   /** Called for each attempt; the last one yields the answer. */
   readonly startAttempt = (context: DnsLookupContext): AnswerObserver => {
     this.context = context
-    this.selected = []
+    this.selection = undefined
     this.answered.clear()
     this.farther.clear()
     return this
@@ -61,10 +67,9 @@ class Recorder implements AnswerObserver {
     this.node = node
   }
 
-  onSelected(instances: readonly Instance[], datacenter: string, isLastResort: boolean): void {
-    this.selected = instances
+  onSelected(selection: ServedInstances, datacenter: string): void {
+    this.selection = selection
     this.datacenter = datacenter
-    this.isLastResort = isLastResort
   }
 
   onFarther(instances: readonly Instance[], preferred: Proximity): void {
@@ -97,7 +102,8 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
   for (const { type, hasRecords, recorder } of results)
     for (const instance of recorder.selected) {
       const key = `${instance.node.node}\0${instance.service.id}`
-      const entry = instances.get(key) ?? { instance, types: [] }
+      const isLastResort = recorder.selection?.unhealthy.has(instance) === true
+      const entry = instances.get(key) ?? { instance, isLastResort, types: [] }
       if (hasRecords && recorder.answered.has(instance)) {
         entry.types.push(type)
         entry.endpoint ??= recorder.answered.get(instance)
@@ -114,7 +120,7 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
     types: answered.map(({ type }) => type),
     failure: failureOf(deps, parts, results),
     instances: [...instances.values()],
-    isLastResort: results.some(({ recorder }) => recorder.isLastResort),
+    serveCritical: results.map(({ recorder }) => recorder.selection?.appliedSetting).find(one => one !== undefined),
     node: results[0]?.recorder.node,
     datacenter,
     age: parts.kind === 'query' ? 0 : deps.responder.age(datacenter),

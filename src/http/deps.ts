@@ -73,10 +73,11 @@ export interface DnsTrace extends Readonly<
   readonly instances: readonly {
     readonly instance: Instance
     readonly types: readonly string[]
+    readonly isLastResort: boolean
     readonly nearer?: string
     readonly endpoint?: { readonly address: string; readonly port: number; readonly weight: number } | undefined
   }[]
-  readonly isLastResort: boolean
+  readonly serveCritical: true | string | undefined
   readonly node: Node | undefined
   readonly age: number
 }

@@ -46,6 +46,64 @@ void t.test('a service without a healthy instance is answered with those whose o
   }
 })
 
+const half = (dns: DnsChanges['dns'] = {}): DnsChanges => on({ serveCritical: { web: '50%' }, ...dns })
+
+void t.test('with a percentage, an answer also has the critical instances once too few are healthy', async t => {
+  const backup = { service: { priority: 2 } }
+  const warning = { status: 'warning' }
+  const drained = { failing: '_service_maintenance:web' }
+  const host = { service: { address: 'web.example.com' } }
+  const cases: [string, DnsChanges, Sample[], a: string, srv?: string][] = [
+    ['exactly half', half(), [down, down, {}, {}], '3 4'],
+    ['fewer than half', half(), [down, down, {}], '1 2 3'],
+    ['none', half(), [down, down, drained], '1 2'],
+    ['all', on({ serveCritical: { web: '100%' } }), [down, {}, {}], '1 2 3'],
+    ['maintenance and failed nodes do not count', half(), [down, {}, drained, { failing: 'serfHealth' }], '2'],
+    ['a warning is healthy', half(), [down, down, warning, {}], '3 4'],
+    ['only_passing: warnings come first', half({ onlyPassing: true }), [down, down, warning, {}], '3 4'],
+    ['only_passing: then the rest', half({ onlyPassing: true }), [down, down, down, warning, {}], '1 2 3 4 5'],
+    ['enough primaries', half(), [down, {}, backup], '2', '2 3'],
+    ['critical backups do not count', half(), [{}, { ...down, ...backup }, { ...down, ...backup }], '1'],
+    ['a healthy backup replaces all primaries', half(), [down, down, down, backup], '4'],
+    ['healthy backups come first', half(), [down, down, {}, backup, { service: { priority: 3 } }], '3 4', '3 4 5'],
+    ['and stay if they are too few', half(), [down, down, down, {}, backup], '1 2 3 4 5'],
+    ['no preference among critical instances', half({ prefer: { web: 'node' } }), [{}, down, down], '1 2 3'],
+    [
+      'critical addresses displace no healthy host name',
+      half(),
+      [down, down, host],
+      'web.example.com',
+      '1 2 web.example.com',
+    ],
+  ]
+  for (const [title, settings, samples, a, srv = a] of cases) {
+    const dns = await startDns(t, { settings, entries: fleet(...samples) })
+    t.strictSame([await lookUp(dns), await lookUp(dns, 'web.service', 'SRV')], [a, srv], title)
+  }
+})
+
+void t.test('a percentage is counted for each tag and address family', async t => {
+  const v6 = (n: number, sample: Sample = {}): Sample => ({ ...sample, service: { address: `fd00::${n}` } })
+  const service = { tags: ['a'] }
+  const entries = fleet({ ...down, service }, { service }, down, v6(4), v6(5), v6(6, down))
+  const dns = await startDns(t, { settings: half(), entries })
+  t.equal(await lookUp(dns, 'web.service', 'AAAA'), 'fd00::4 fd00::5')
+  t.strictSame([await lookUp(dns, 'a.web.service'), await lookUp(dns, 'a.web.service', 'AAAA')], ['2', 'NOERROR'])
+  t.strictSame(problemsOf(dns), [])
+  t.equal(await lookUp(dns), '1 2 3')
+  t.strictSame(problemsOf(dns), ['web'])
+  const { instances, serveCritical } = await dns.server.trace('web')
+  const marked = instances.filter(one => one.isLastResort).map(({ instance }) => instance.node.node)
+  t.strictSame([serveCritical, marked.sort()], ['50%', ['n1', 'n3']])
+})
+
+void t.test('a backup that a percentage adds has the best priority in SRV answers too', async t => {
+  const dns = await startDns(t, { settings: half(), entries: fleet(down, down, {}, { service: { priority: 2 } }) })
+  const { answers } = await dns.query({ name: 'web.service.consul', type: 'SRV' })
+  t.strictSame(answers.join().match(/SRV \d/g), ['SRV 1', 'SRV 1'])
+  t.strictSame(problemsOf(dns), [])
+})
+
 void t.test('the last resort stays within the tag and the ACLs, and uses the passing weight', async t => {
   const service = { tags: ['a.b'], weights: { passing: 7, warning: 2 } }
   const access = { epoch: 0, node: (name: string) => name !== 'n3', service: () => true }
@@ -172,4 +230,18 @@ void t.test("a prepared query's last resort respects its filters", async t => {
   ]
   for (const [samples, service, expected] of cases)
     t.equal(await lookUp((await withQuery(t, samples, service)).dns, 'q.query'), expected, JSON.stringify(service))
+})
+
+void t.test('a percentage counts the local instances that a prepared query selects', async t => {
+  const cases: [Sample[], Partial<ServiceQuery>, string][] = [
+    [[down, {}], {}, '2'],
+    [[down, down, {}, { failing: 'serfHealth' }], {}, '1 2 3'],
+    [[down, { failing: 'disk' }], { ignoreCheckIds: ['disk'] }, '2'],
+    [[down, down, { status: 'warning', failing: 'disk' }, {}], { onlyPassing: true, ignoreCheckIds: ['disk'] }, '3 4'],
+  ]
+  for (const [samples, service, expected] of cases) {
+    const { dns } = await withQuery(t, samples, service)
+    dns.update(half())
+    t.equal(await lookUp(dns, 'q.query'), expected, JSON.stringify([samples, service]))
+  }
 })

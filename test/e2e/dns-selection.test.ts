@@ -60,4 +60,20 @@ t.test("the manual's examples of prefer and serve_critical work, and explain and
   await put('/v1/catalog/register', { Node: 'n4', Address: '10.0.0.4', Service: { Service: 'mail' } })
   t.notMatch(await problems(), 'dns-serving-critical')
   t.equal(await resolved('mail'), '4')
+
+  const fail = (Node: string) =>
+    put('/v1/catalog/register', {
+      Node,
+      SkipNodeUpdate: true,
+      Check: { Name: 'web', ServiceID: 'web', Status: 'critical' },
+    })
+  await put('/v1/catalog/register', { Node: 'n4', Address: '10.0.0.4', Service: { Service: 'web', Tags: ['b'] } })
+  await fail('n2')
+  t.equal(await resolved('web'), '34')
+  await fail('n3')
+  t.equal(await resolved('web'), '234')
+  const explained = await cli('explain', 'web')
+  t.match(explained, /3 of 3 instances, 2 of them as a last resort\n[^]*Because: +fewer than 50% of the instances/)
+  t.equal(explained.match(/ b\.web\.service/g)?.length, 1, 'half of the instances with that tag are healthy')
+  t.match(await problems(), /dns-serving-critical[^]*"web"/)
 })

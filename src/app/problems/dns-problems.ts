@@ -22,7 +22,7 @@ export const dnsProblems =
       problems.set(subject, {
         code: 'dns-serving-critical',
         subject,
-        cause: `a lookup of ${subject} finds no healthy instance, so DNS answers with instances whose checks fail`,
+        cause: `a lookup of ${subject} finds too few healthy instances, so DNS answers with instances whose checks fail`,
         remedy: `repair the service or its checks; "muster explain ${subject}" shows them`,
         visibility: () => ({
           requires: [

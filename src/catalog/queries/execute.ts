@@ -3,7 +3,7 @@ import { hedged } from '../../lib/async/hedged.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import { defaultPriority } from '../../model/catalog/service-fields.js'
-import { lastResort } from '../health.js'
+import { isOutOfService, served, unhealthyState } from '../../model/catalog/serve-critical.js'
 import type { Instance, Check } from '../types.js'
 import { resolveQuery } from './lookup.js'
 import { nearestFirst, originNode, type QueryOrigin } from './near.js'
@@ -96,6 +96,8 @@ export interface QueryRun extends QueryOrigin {
   readonly connect: boolean
   /** Requests {@link QueryOutcome.critical}. */
   readonly withCritical?: boolean
+  /** Requests all unhealthy instances in {@link QueryOutcome.critical}, even if there are healthy ones. */
+  readonly withAllCritical?: boolean
 }
 
 /** The result of a query. `ordered` means sorted nearest first. */
@@ -106,7 +108,7 @@ export interface QueryOutcome {
   readonly datacenter: string
   readonly failovers: number
   readonly ordered: boolean
-  /** The local instances to use as a last resort, if neither this datacenter nor a failover has a healthy one. */
+  /** The local instances to use as a last resort, without their ignored checks. Omitted if a failover succeeds. */
   readonly critical?: readonly Instance[]
   /** Set if there are no instances, but these datacenters may have some: they were down or rejected the query. */
   readonly failedDatacenters?: readonly string[]
@@ -139,22 +141,35 @@ export function runQuery(
           one => one.node.node,
           node => catalog.coordinates.get(node)?.coordinate,
         )
-  const unhealthy =
-    found.length === 0 && run.withCritical === true
-      ? shuffled(visible(select(catalog.health.instances(service.service), serviceQuery, true)), random)
-      : []
+  const needsCritical = run.withAllCritical === true || (run.withCritical === true && found.length === 0)
+  const unhealthy = needsCritical ? shuffled(visible(unhealthyInstances(catalog, serviceQuery)), random) : []
   const outcome = {
     query,
     instances: limited(sorted(found), run.limit),
     datacenter,
     failovers: 0,
     ordered: origin !== '',
-    ...(unhealthy.length > 0 && { critical: sorted(lastResort(unhealthy, service.ignoreCheckIds ?? [])) }),
+    ...(unhealthy.length > 0 && { critical: sorted(run.withAllCritical === true ? unhealthy : lastResort(unhealthy)) }),
   }
   const targets = found.length > 0 || others === undefined ? [] : failoverTargets(service, others.nearest())
   return others === undefined || targets.length === 0
     ? outcome
     : failOver(outcome, { ...runner, others }, targets, { query: serviceQuery, limit: run.limit })
+}
+
+/** Returns the instances that a query omits only because their checks fail, without the checks that it ignores. */
+function unhealthyInstances(catalog: CatalogReads, query: ServiceQuery): readonly Instance[] {
+  const ignored = new Set(query.ignoreCheckIds)
+  return select(catalog.health.instances(query.service), query, true)
+    .filter(({ checks }) => !isOutOfService(checks))
+    .map(instance => ({ ...instance, checks: instance.checks.filter(({ id }) => !ignored.has(id)) }))
+    .filter(({ checks }) => !checks.every(check => isGood(check, query.onlyPassing)))
+}
+
+/** Returns the instances that `serve_critical: true` selects, which agents up to 0.6.0 serve as they receive them. */
+function lastResort(unhealthy: readonly Instance[]): readonly Instance[] {
+  const candidates = unhealthy.map(instance => ({ instance, health: unhealthyState(instance.checks), priority: 0 }))
+  return served(candidates, true).map(({ instance }) => instance)
 }
 
 /** Returns at most `limit` instances (0 for all), by priority and otherwise in their order. */

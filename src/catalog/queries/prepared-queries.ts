@@ -13,6 +13,8 @@ export interface QueryClient {
   readonly subnet: string | undefined
   /** Whether the answering agent has `dns_config.serve_critical` for any service. */
   readonly withCritical?: boolean
+  /** Whether one of its values is a percentage. Servers up to 0.6.0 ignore this. */
+  readonly withAllCritical?: boolean
 }
 
 /**
@@ -26,7 +28,7 @@ export interface ResolvedQuery {
   readonly datacenter?: string
   /** Set if there are no instances, but the name is the parent of a query's dotted name. */
   readonly isParent?: boolean
-  /** The last resort if there are no instances and the client requested it. Older servers omit it. */
+  /** The unhealthy instances that the client has requested. Older servers omit them. */
   readonly critical?: readonly Instance[]
   /** Set if there are no instances, but a datacenter of the failover did not run the query. Older servers omit it. */
   readonly isIncomplete?: boolean
@@ -61,6 +63,7 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
         agentNode: runner.nodeName,
         address: client.subnet ?? client.address,
         withCritical: client.withCritical === true,
+        withAllCritical: client.withAllCritical === true,
       }
       try {
         const outcome = runQuery(runner, nameOrId, run)

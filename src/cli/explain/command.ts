@@ -14,6 +14,7 @@ import { readAgentReports } from './agent-reports.js'
 import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 import { recentChanges, withLastChanges } from './last-changes.js'
+import { lastResortReason } from './selection.js'
 import { localTime } from '../changes/local-time.js'
 import type { ChangeRow } from '../changes/report.js'
 
@@ -72,8 +73,6 @@ function changeText(change: ChangeRow | undefined, now: number): readonly string
   return [`${localTime(Time, new Date(now))} ${Subject} ${Action}${Message === '' ? '' : `, ${Message}`}`]
 }
 
-const lastResortReason = 'no instance is healthy, and dns_config.serve_critical is set'
-
 function nameText(name: DnsName): string {
   const { Name, Nearer } = name
   if (Nearer !== undefined) return `${Name} (SRV only: dns_config.prefer chooses the instances of this ${Nearer})`
@@ -91,7 +90,7 @@ function problemLines({ Node, Agent }: InstanceExplanation): readonly string[] {
 
 function instanceText(
   instance: InstanceExplanation,
-  { DNSToken = '' }: DnsExplanation,
+  { DNSToken = '', ServeCritical }: DnsExplanation,
   now: number,
   width: number | undefined,
 ): string {
@@ -100,7 +99,7 @@ function instanceText(
     `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(withoutRequestSecrets(Output))}`}`
   const token = DNSToken === '' || DNSToken === anonymousAccessor ? 'the anonymous token' : `token ${DNSToken}`
   const sections: readonly (readonly [string, readonly string[]])[] = [
-    ['Because', instance.LastResort ? [lastResortReason] : instance.Reasons],
+    ['Because', instance.LastResort ? [lastResortReason(ServeCritical)] : instance.Reasons],
     ['Declared', [Origin || `unknown${OriginUnknown === undefined ? '' : ` (${OriginUnknown})`}`]],
     ['Synced', [Synced === null ? 'unknown' : Synced ? 'yes' : `no: ${SyncProblem}`]],
     ['Checks', instance.Checks.map(check => `${check.CheckID} is ${result(check)}`)],

@@ -17,7 +17,8 @@ import {
 } from './facts.js'
 import type { AgentReport } from './agent-reports.js'
 import { longerNames } from './longer-names.js'
-import type { DnsVerdict } from './verdict.js'
+import { selectionNotes } from './selection.js'
+import type { DnsVerdict, SelectedInstance } from './verdict.js'
 import type { ChangeRow } from '../changes/report.js'
 
 export interface DnsName {
@@ -66,6 +67,7 @@ export interface DnsExplanation {
   readonly InDNS: boolean | null
   /** The accessor ID of the DNS token; omitted without ACLs. */
   readonly DNSToken?: string
+  readonly ServeCritical?: DnsVerdict['ServeCritical']
   readonly Instances: readonly InstanceExplanation[]
   readonly Notes: readonly string[]
   /** The removal of an instance that is no longer listed. */
@@ -81,6 +83,7 @@ export function explain(facts: Facts, reports: ReadonlyMap<string, AgentReport>)
     Name: verdict.Name,
     InDNS: verdict.InDNS,
     ...(dns?.Token && { DNSToken: dns.Token.AccessorID }),
+    ...(verdict.ServeCritical !== undefined && { ServeCritical: verdict.ServeCritical }),
     Instances: instances.map(instance => {
       const { node, nodeAddress, service, declared, checks } = instance
       const problem = facts.isComplete || instance.isInCatalog || instance.denial ? syncProblem(instance) : undefined
@@ -106,7 +109,7 @@ export function explain(facts: Facts, reports: ReadonlyMap<string, AgentReport>)
         ...(Agent && { Agent }),
       }
     }),
-    Notes: [...verdictNotes(facts), ...facts.notes],
+    Notes: [...verdictNotes(facts), ...selectionNotes(verdict), ...facts.notes],
   }
 }
 
@@ -187,9 +190,15 @@ export function summary(facts: Facts): string {
   if (Cause !== '')
     return `${head}${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}${Kind === 'query' && Cause === 'no-data' ? failoverCause : ''}`
   if (instances.length > 0 && instances.some(isInDns) === InDNS)
-    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${instances.some(one => InDNS && one.selected?.LastResort) ? ', as a last resort' : ''}`
+    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${lastResortSuffix(instances.filter(isInDns))}`
   if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
   return `${head}: ${absenceReasons[Kind]?.(facts) ?? 'DNS has no name of this form'}`
+}
+
+function lastResortSuffix(inDns: readonly InstanceFacts[]): string {
+  const unhealthy = inDns.filter(({ selected }) => selected?.LastResort).length
+  if (unhealthy === 0) return ''
+  return unhealthy === inDns.length ? ', as a last resort' : `, ${unhealthy} of them as a last resort`
 }
 
 /** Data of a lower age gets no note, since that is normal between two heartbeats. */
@@ -224,18 +233,26 @@ function namesByInstance({
   const best = new Map<string, number>()
   for (const [{ service }, longer] of names)
     for (const one of longer) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
-  const longerName = ({ node, service, selected }: InstanceFacts, Name: string): DnsName => {
+  const longerName = ({ node, service, selected }: InstanceFacts, Name: string): readonly DnsName[] => {
+    const longerVerdict = longerVerdicts.get(Name)
+    if (longerVerdict !== undefined) return dnsName(Name, longerVerdict.get(instanceKey(node, service.ID)))
     // Without a verdict on this name, assume that it has the same nearest group.
-    const Nearer = (longerVerdicts.get(Name)?.get(instanceKey(node, service.ID)) ?? selected)?.Nearer
-    return { Name, InAddressAnswers: !Nearer && best.get(Name) === priorityOf(service), ...(Nearer && { Nearer }) }
+    const Nearer = selected?.Nearer
+    return [{ Name, InAddressAnswers: !Nearer && best.get(Name) === priorityOf(service), ...(Nearer && { Nearer }) }]
   }
   return new Map(
-    [...names].map(([one, longer]) => {
-      const { Types = [], Nearer } = one.selected ?? {}
-      const first = { Name: requested, InAddressAnswers: Types.some(type => type !== 'SRV'), ...(Nearer && { Nearer }) }
-      return [one, [first, ...longer.map(name => longerName(one, name))]]
-    }),
+    [...names].map(([one, longer]) => [
+      one,
+      [...dnsName(requested, one.selected), ...longer.flatMap(name => longerName(one, name))],
+    ]),
   )
+}
+
+/** Returns nothing if the name does not select the instance. */
+function dnsName(Name: string, selected: SelectedInstance | undefined): readonly DnsName[] {
+  if (selected === undefined) return []
+  const { Types, Nearer } = selected
+  return [{ Name, InAddressAnswers: Types.some(type => type !== 'SRV'), ...(Nearer && { Nearer }) }]
 }
 
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority

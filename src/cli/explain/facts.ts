@@ -106,14 +106,16 @@ const byKey = (instances: readonly SelectedInstance[]) =>
 export const isPlainName = ({ Name, Domain }: DnsVerdict, service: string): boolean =>
   Name === `${service.toLowerCase()}.service.${Domain}`
 
-/** Each name has its own nearest group, so an instance that the plain name leaves out may be in a longer one. */
+/** Each name has its own nearest group and its own share of healthy instances, so its answer may differ. */
 async function readLongerVerdicts(
   client: ApiClient,
-  { Domain }: DnsVerdict,
+  { Domain, ServeCritical }: DnsVerdict,
   instances: readonly InstanceFacts[],
 ): Promise<Facts['longerVerdicts']> {
-  const leftOut = instances.filter(({ selected }) => selected?.Types.join() === 'SRV')
-  const names = [...new Set(leftOut.flatMap(({ service }) => longerNames(service, Domain)))].slice(0, maxLongerNames)
+  const mayDiffer = instances.filter(
+    ({ selected }) => typeof ServeCritical === 'string' || selected?.Types.join() === 'SRV',
+  )
+  const names = [...new Set(mayDiffer.flatMap(({ service }) => longerNames(service, Domain)))].slice(0, maxLongerNames)
   const read = async (name: string) => [name, byKey((await readVerdict(client, name)).Instances)] as const
   return new Map(await mapConcurrently(names, concurrency, read))
 }

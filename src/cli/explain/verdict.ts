@@ -38,5 +38,7 @@ export interface DnsVerdict {
   /** -1 if no server has confirmed the data since the agent started. */
   readonly AgeSeconds: number
   readonly Instances: readonly SelectedInstance[]
+  /** The value of `dns_config.serve_critical`, while it changes an answer. */
+  readonly ServeCritical?: true | string
   readonly Warnings?: readonly { readonly Cause: string; readonly Remedy: string }[]
 }

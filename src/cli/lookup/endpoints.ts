@@ -7,6 +7,7 @@ import { unexpected, type AgentResponse, type ApiClient, type ApiQuery } from '.
 import { unsupportedCommand } from '../api/consul-agent.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
+import { lastResortReason } from '../explain/selection.js'
 import type { DnsVerdict, EndpointRow } from '../explain/verdict.js'
 
 const pollMs = 250
@@ -99,11 +100,10 @@ function absenceError(
   )
 }
 
-function notesOf({ AgeSeconds, Instances }: DnsVerdict, hidden: string | undefined): readonly string[] {
+function notesOf({ AgeSeconds, Instances, ServeCritical }: DnsVerdict, hidden: string | undefined): readonly string[] {
   const notes = hidden === undefined ? [] : [hidden]
   if (AgeSeconds < 0) notes.push('no server has confirmed these instances since the agent started')
   if (AgeSeconds >= minNotedAgeSeconds) notes.push(`no server has confirmed these instances for ${AgeSeconds}s`)
-  if (Instances.some(({ LastResort }) => LastResort))
-    notes.push('no instance is healthy, and dns_config.serve_critical is set')
+  if (Instances.some(({ LastResort }) => LastResort)) notes.push(lastResortReason(ServeCritical))
   return notes
 }

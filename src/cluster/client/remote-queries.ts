@@ -45,6 +45,7 @@ export function registerQueryHandler(
       address: client.text('address'),
       subnet: client.optionalText('subnet'),
       withCritical: client.has('withCritical') && client.flag('withCritical'),
+      withAllCritical: client.has('withAllCritical') && client.flag('withAllCritical'),
     })
     return found === undefined
       ? { found: false }

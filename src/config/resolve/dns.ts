@@ -1,5 +1,6 @@
 import { isIP, isIPv6 } from 'node:net'
 import { fieldsOf } from '../../lib/data/plain-data.js'
+import { isServeCritical, serveCriticalValues, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
@@ -35,7 +36,7 @@ export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 
     serviceTtl: Object.fromEntries(serviceTtl),
     prefer,
     preferMinInstances: byService(reader, key('prefer_min_instances'), Number),
-    serveCritical: byService(reader, key('serve_critical'), value => value === true),
+    serveCritical: byService(reader, key('serve_critical'), (value, name) => serveCriticalOf(reader, name, value)),
     onlyPassing: reader.flag(key('only_passing')),
     enableTruncate: typeof truncate === 'boolean' ? truncate : undefined,
     udpAnswerLimit: reader.number(key('udp_answer_limit')),
@@ -54,8 +55,22 @@ export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 
   }
 }
 
+function serveCriticalOf(reader: SettingsReader, name: string, value: unknown): ServeCritical {
+  if (isServeCritical(value)) return value
+  reader.report(`dns_config.serve_critical.${name}`, {
+    code: 'bad-value',
+    message: `${quote(name)} must be ${serveCriticalValues}, found ${quote(String(value))}`,
+    hint: 'write "50%" to add critical instances when fewer than half are healthy, or true to add them when none is',
+  })
+  return false
+}
+
 /** Reads a map whose keys are service names, `prefix*` or `*`. Lowercases them, since DNS ignores case. */
-function byService<Value>(reader: SettingsReader, key: string, read: (value: unknown) => Value): Record<string, Value> {
+function byService<Value>(
+  reader: SettingsReader,
+  key: string,
+  read: (value: unknown, name: string) => Value,
+): Record<string, Value> {
   const entries = Object.entries(fieldsOf(reader.written(key)))
   for (const [name] of entries.filter(([name]) => name === '' || name.slice(0, -1).includes('*')))
     reader.report(`${key}.${name}`, {
@@ -63,7 +78,7 @@ function byService<Value>(reader: SettingsReader, key: string, read: (value: unk
       message: `a key of ${quote(key)} is a service name that may end in "*", found ${quote(name)}`,
       hint: 'write "web", "web-*" or "*"',
     })
-  return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), read(value)]))
+  return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), read(value, name)]))
 }
 
 /** Recursors as `host:port`, each once, in the order written. */

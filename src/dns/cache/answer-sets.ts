@@ -1,6 +1,7 @@
 import type { Instance, Node } from '../../catalog/index.js'
 import type { DnsLookupContext } from '../lookup-context.js'
 import type { Proximity } from '../records/nearby.js'
+import type { ServedInstances } from '../records/serve-critical.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
 
@@ -15,7 +16,7 @@ export interface InstanceEndpoint {
 export interface AnswerObserver {
   onNode(node: Node): void
   /** The instances that the name selects, and their datacenter in lowercase; '' for the local one. */
-  onSelected(instances: readonly Instance[], datacenter: string, isLastResort: boolean): void
+  onSelected(selection: ServedInstances, datacenter: string): void
   /** The instances that `dns_config.prefer` leaves out, and where the preferred ones are. */
   onFarther(instances: readonly Instance[], preferred: Proximity): void
   /** `endpoint` is undefined for an SRV record. */

@@ -1,5 +1,6 @@
 import { sameName } from '../../lib/text/same-name.js'
-import { isOutOfService, lastResort, type Instance, type ResolvedQuery } from '../../catalog/index.js'
+import type { Instance, ResolvedQuery } from '../../catalog/index.js'
+import { isOutOfService, unhealthyState } from '../../model/catalog/serve-critical.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
 import { answerSet, noData, noSuchName, type InstanceEndpoint, type ZoneQuestion } from '../cache/answer-sets.js'
 import type { DnsLookupContext } from '../lookup-context.js'
@@ -13,6 +14,7 @@ import { wholeSeconds } from '../profile.js'
 import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord, RecordUnit } from './records.js'
 import { sampleUnits } from './sample.js'
+import { servedInstances } from './serve-critical.js'
 
 interface AnswerContext {
   readonly context: DnsLookupContext
@@ -26,14 +28,9 @@ interface AnswerContext {
 
 /** Answers `<service>.service` and its longer forms. */
 export function answerService(context: DnsLookupContext, question: ZoneQuestion, parsed: ServiceName): AnswerSet {
-  const named = instancesNamed(context, parsed)
-  const healthy = context.servesCritical(parsed.service)
-    ? named.filter(one => isHealthy(one, context.profile.onlyPassing))
-    : named
-  const isLastResort = healthy.length === 0 && named.length > 0
-  return answerInstances(context, question, isLastResort ? lastResort(named) : healthy, {
+  return answerInstances(context, question, instancesNamed(context, parsed), {
     service: parsed.service,
-    isLastResort,
+    countsAsHealthy: one => isHealthy(one, context.profile.onlyPassing),
     ttl: context.profile.serviceTtl(parsed.service),
     datacenter: parsed.datacenter,
     port: parsed.port ?? splitPortPrefix(parsed.tag)?.port ?? '',
@@ -50,9 +47,10 @@ export function instancesNamed(context: DnsLookupContext, { datacenter, service,
     (hasTag(one, tag) && (port === undefined || hasPort(one, port)))
     || (prefixed !== undefined && hasPort(one, prefixed.port) && hasTag(one, prefixed.tag))
   const all = context.instances(datacenter, service) ?? []
-  const servesCritical = context.servesCritical(service)
+  const servesCritical = context.serveCritical(service) !== false
   return all.filter(
-    one => matches(one) && (isHealthy(one, context.profile.onlyPassing) || (servesCritical && !isOutOfService(one))),
+    one =>
+      matches(one) && (isHealthy(one, context.profile.onlyPassing) || (servesCritical && !isOutOfService(one.checks))),
   )
 }
 
@@ -64,11 +62,11 @@ export function answerQuery(
 ): AnswerSet {
   const { instances = [], critical = [] } = outcome ?? {}
   const service = (instances[0] ?? critical[0])?.service.name.toLowerCase() ?? ''
-  const isLastResort = critical.length > 0 && context.servesCritical(service)
+  const unhealthy = new Set(critical)
   const ttl = outcome?.ttl === undefined ? context.profile.serviceTtl(service) : wholeSeconds(outcome.ttl)
-  return answerInstances(context, question, isLastResort ? critical : instances, {
+  return answerInstances(context, question, [...instances, ...critical], {
     service,
-    isLastResort,
+    countsAsHealthy: one => !unhealthy.has(one),
     ttl,
     datacenter: (outcome?.datacenter ?? '').toLowerCase(),
     port: '',
@@ -80,20 +78,16 @@ interface Selection extends Pick<AnswerContext, 'ttl' | 'datacenter' | 'port'> {
   /** In lowercase. */
   readonly service: string
   readonly shuffle: boolean
-  /** Whether the instances are unhealthy. */
-  readonly isLastResort: boolean
+  readonly countsAsHealthy: (instance: Instance) => boolean
 }
 
 function answerInstances(
   context: DnsLookupContext,
   question: ZoneQuestion,
-  selected: readonly Instance[],
-  { ttl, datacenter, port, service, shuffle, isLastResort }: Selection,
+  named: readonly Instance[],
+  { ttl, datacenter, port, service, shuffle, countsAsHealthy }: Selection,
 ): AnswerSet {
-  question.observer?.onSelected(selected, datacenter, isLastResort)
-  if (selected.length === 0) return noSuchName(context, question)
   const local = context.isLocal(datacenter)
-  if (isLastResort) context.critical = { instances: selected, datacenter: local ? '' : datacenter }
   const shared: AnswerContext = {
     context,
     question,
@@ -102,11 +96,29 @@ function answerInstances(
     datacenter: local ? context.profile.datacenter : datacenter,
     wan: !local && context.profile.translateWanAddresses,
   }
+  const selection = servedInstances(
+    {
+      instances: named,
+      healthOf: one => (countsAsHealthy(one) ? 'healthy' : unhealthyState(one.checks)),
+      recordOf: one => recordKind(shared, one),
+    },
+    context.serveCritical(service),
+  )
+  const { instances: selected, unhealthy } = selection
+  question.observer?.onSelected(selection, datacenter)
+  if (selected.length === 0) return noSuchName(context, question)
   // Only SRV records can tell the client which instances are backups.
   let instances = question.type === recordType.SRV ? selected : bestPriority(selected)
+  const isLastResort = unhealthy.size > 0 && instances.some(one => unhealthy.has(one))
+  if (isLastResort) context.critical = { instances: [...unhealthy], datacenter: local ? '' : datacenter }
   // A query with `Near` has its own idea of distance, and the nearest critical instance may really be down.
   if (question.type !== recordType.SRV && local && shuffle && !isLastResort)
     instances = preferred(shared, service, instances)
+  return recordsOf(shared, instances, shuffle)
+}
+
+function recordsOf(shared: AnswerContext, instances: readonly Instance[], shuffle: boolean): AnswerSet {
+  const { context, question } = shared
   const unitsOf = (unitOf: (instance: Instance) => RecordUnit | undefined): readonly RecordUnit[] =>
     sampleUnits(context, instances, shuffle, instance => {
       const unit = unitOf(instance)
@@ -140,15 +152,20 @@ function endpointOf(shared: AnswerContext, instance: Instance): InstanceEndpoint
   return { address, port: servicePort(instance, wan, port), weight: weightOf(instance) }
 }
 
+/** Returns what an instance contributes to the answer: a record of its own, a CNAME, or nothing. */
+function recordKind(shared: AnswerContext, instance: Instance): 'record' | 'alias' | undefined {
+  const { question } = shared
+  if (question.type === recordType.SRV) return 'record'
+  const address = instanceAddress(shared, instance, question.type)
+  if (address === undefined) return undefined
+  if ('ip' in address) return 'record'
+  return isDomainName(address.host) && !isQueriedName(address, question) ? 'alias' : undefined
+}
+
 /** Applies `dns_config.prefer`. */
 function preferred(shared: AnswerContext, service: string, instances: readonly Instance[]): readonly Instance[] {
   const { context, question } = shared
-  const group = nearestGroup(context.profile, service, instances, instance => {
-    const address = instanceAddress(shared, instance, question.type)
-    return (
-      address !== undefined && ('ip' in address || (isDomainName(address.host) && !isQueriedName(address, question)))
-    )
-  })
+  const group = nearestGroup(context.profile, service, instances, one => recordKind(shared, one) !== undefined)
   if (group === undefined) return instances
   question.observer?.onFarther(
     instances.filter(one => !group.isMember(one)),

@@ -40,22 +40,30 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
     InDNS,
     Cause,
     AgeSeconds: InDNS === null ? 0 : Number.isFinite(trace.age) ? Math.floor(trace.age / 1000) : -1,
-    Instances: (isEnabled ? instances : []).map(({ instance: { node, service }, types, nearer, endpoint }) => ({
-      Node: node.node,
-      ID: service.id,
-      Service: service.name,
-      Address: service.address || node.address,
-      Port: service.port,
-      Types: types,
-      Endpoint: endpoint ? { Address: endpoint.address, Port: endpoint.port, Weight: endpoint.weight } : null,
-      ...(trace.isLastResort && { LastResort: true }),
-      ...(nearer !== undefined && types.every(type => type === 'SRV') && { Nearer: nearer }),
-    })),
+    Instances: (isEnabled ? instances : []).map(instanceJson),
+    ...(InDNS === true && trace.serveCritical !== undefined && { ServeCritical: trace.serveCritical }),
     ...(Warnings.length > 0 && { Warnings }),
   }
   // A caller that sees no instance must not learn that the name has any.
   const leftOut = instances.length > 0 && instances.length < trace.instances.length
   return json(verdict, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, ['node', 'service']))
+}
+
+function instanceJson(traced: DnsTrace['instances'][number]) {
+  const { instance, types, isLastResort, nearer, endpoint } = traced
+  const { node, service } = instance
+  const isSrvOnly = types.every(type => type === 'SRV')
+  return {
+    Node: node.node,
+    ID: service.id,
+    Service: service.name,
+    Address: service.address || node.address,
+    Port: service.port,
+    Types: types,
+    Endpoint: endpoint ? { Address: endpoint.address, Port: endpoint.port, Weight: endpoint.weight } : null,
+    ...(isLastResort && { LastResort: true }),
+    ...(nearer !== undefined && isSrvOnly && { Nearer: nearer }),
+  }
 }
 
 /** Maximum host names that are warned about. */
