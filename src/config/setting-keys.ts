@@ -44,7 +44,7 @@ const names: readonly (readonly [string, string])[] = [
 /** Maps whose members are not settings of their own, so they are compared as a whole. */
 const opaqueMaps = new Set([
   ...['nodeMeta', 'locality', 'taggedAddresses', 'http.responseHeaders'],
-  ...['dns.serviceTtl', 'dns.prefer', 'dns.preferMinInstances', 'dns.serveCritical'],
+  ...['dns.serviceTtl', 'dns.prefer', 'dns.preferMinInstances', 'dns.serveCritical', 'dns.weighted'],
 ])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */

@@ -79,10 +79,11 @@ export interface Settings {
     readonly nodeTtl: Duration
     /** By exact name, `prefix*` or `*`. */
     readonly serviceTtl: Readonly<Record<string, Duration>>
-    /** These three have keys like those of `serviceTtl`, in lowercase. */
+    /** These four have keys like those of `serviceTtl`, in lowercase. */
     readonly prefer: Readonly<Record<string, 'node' | 'zone' | 'off'>>
     readonly preferMinInstances: Readonly<Record<string, number>>
     readonly serveCritical: Readonly<Record<string, ServeCritical>>
+    readonly weighted: Readonly<Record<string, boolean>>
     readonly onlyPassing: boolean
     /** If unset, the DNS server's default truncation rules apply. */
     readonly enableTruncate: boolean | undefined

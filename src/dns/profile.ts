@@ -19,6 +19,7 @@ export interface Profile extends Zones, TruncationSettings {
   readonly serveCritical: (service: string) => ServeCritical
   /** The unhealthy instances that `serveCritical` needs from a prepared query of any service. */
   readonly criticalRequest: Pick<QueryClient, 'withCritical' | 'withAllCritical'>
+  readonly isWeighted: (service: string) => boolean
   readonly nodeName: string
   readonly locality: Settings['locality']
   readonly onlyPassing: boolean
@@ -50,6 +51,7 @@ export function profileOf(settings: Settings): Profile {
       ...(Object.values(dns.serveCritical).some(value => value !== false) && { withCritical: true }),
       ...(Object.values(dns.serveCritical).some(value => typeof value === 'string') && { withAllCritical: true }),
     },
+    isWeighted: byService(dns.weighted, false),
     nodeName: settings.nodeName,
     locality: settings.locality,
     onlyPassing: dns.onlyPassing,

@@ -12,7 +12,7 @@ import { encodeBareHeader, encodeMessage } from './wire/encode.js'
 import { externalKey, DnsLookupContext, type FetchedData, type DnsSources } from './lookup-context.js'
 import { CachedAnswer } from './cache/cached-answer.js'
 import { parseName } from './names.js'
-import { Orders } from './cache/orders.js'
+import { orderOf } from './cache/orders.js'
 import { profileOf, type Profile } from './profile.js'
 import { rcode } from './wire/protocol.js'
 import { isQuery, isStandardQuery, scanQuery, newLayout, readQuery, type DnsQuery } from './wire/query.js'
@@ -260,7 +260,7 @@ export class Responder {
   }
 
   #writeOnce(request: DnsRequest, set: AnswerSet): Buffer {
-    return this.#writer(request, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
+    return this.#writer(request, set)(orderOf(set, this.#deps.random))
   }
 
   #cache(request: DnsRequest, key: string, set: AnswerSet, critical: CriticalAnswer | undefined): Buffer {

@@ -15,6 +15,8 @@ interface TracedInstance {
   readonly isLastResort: boolean
   /** Where the instances are that `dns_config.prefer` returns instead of this one. */
   nearer?: Proximity
+  /** Whether it has the weight 0 in an answer that `dns_config.weighted` draws. */
+  hasZeroWeight?: true
   /** From the A answer, or else from the AAAA answer. */
   endpoint?: InstanceEndpoint | undefined
 }
@@ -34,6 +36,8 @@ export interface NameTrace extends NameParts {
   readonly instances: readonly TracedInstance[]
   /** The value of `dns_config.serve_critical`, if it has changed an answer. */
   readonly serveCritical: ServedInstances['appliedSetting']
+  /** Whether an address answer has only one of the instances, because of `dns_config.weighted`. */
+  readonly isWeighted: boolean
   readonly node: Node | undefined
   /** The datacenter of the entries, after any failover; '' for the local one. */
   readonly datacenter: string
@@ -47,6 +51,8 @@ class Recorder implements AnswerObserver {
   datacenter: string | undefined
   node: Node | undefined
   selection: ServedInstances | undefined
+  /** Undefined unless the answer is weighted. */
+  zeroWeight: ReadonlySet<Instance> | undefined
   readonly answered = new Map<Instance, InstanceEndpoint | undefined>()
   readonly farther = new Map<Instance, Proximity>()
 
@@ -58,6 +64,7 @@ class Recorder implements AnswerObserver {
   readonly startAttempt = (context: DnsLookupContext): AnswerObserver => {
     this.context = context
     this.selection = undefined
+    this.zeroWeight = undefined
     this.answered.clear()
     this.farther.clear()
     return this
@@ -74,6 +81,10 @@ class Recorder implements AnswerObserver {
 
   onFarther(instances: readonly Instance[], preferred: Proximity): void {
     for (const instance of instances) this.farther.set(instance, preferred)
+  }
+
+  onWeighted(zeroWeight: readonly Instance[]): void {
+    this.zeroWeight = new Set(zeroWeight)
   }
 
   onRecord(instance: Instance, endpoint: InstanceEndpoint | undefined): void {
@@ -110,6 +121,7 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
       }
       const nearer = recorder.farther.get(instance)
       if (nearer !== undefined) entry.nearer ??= nearer
+      if (recorder.zeroWeight?.has(instance) === true) entry.hasZeroWeight = true
       instances.set(key, entry)
     }
   const found = results.find(({ recorder }) => recorder.selected.length > 0)?.recorder.datacenter ?? parts.datacenter
@@ -121,6 +133,7 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
     failure: failureOf(deps, parts, results),
     instances: [...instances.values()],
     serveCritical: results.map(({ recorder }) => recorder.selection?.appliedSetting).find(one => one !== undefined),
+    isWeighted: results.some(({ recorder }) => recorder.zeroWeight !== undefined),
     node: results[0]?.recorder.node,
     datacenter,
     age: parts.kind === 'query' ? 0 : deps.responder.age(datacenter),

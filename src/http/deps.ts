@@ -75,9 +75,11 @@ export interface DnsTrace extends Readonly<
     readonly types: readonly string[]
     readonly isLastResort: boolean
     readonly nearer?: string
+    readonly hasZeroWeight?: true
     readonly endpoint?: { readonly address: string; readonly port: number; readonly weight: number } | undefined
   }[]
   readonly serveCritical: true | string | undefined
+  readonly isWeighted: boolean
   readonly node: Node | undefined
   readonly age: number
 }

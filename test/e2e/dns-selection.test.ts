@@ -9,7 +9,7 @@ import { until } from '../support/until.js'
 const example = (key: string): string =>
   blocksOf('docs/finding-services.md', 'json5').find(({ text }) => text.includes(key))?.text ?? ''
 
-t.test("the manual's examples of prefer and serve_critical work, and explain and the problems show them", async t => {
+t.test("the manual's examples of prefer, serve_critical and weighted work, and explain shows them", async t => {
   const agent = await startAgent(t, {
     dev: true,
     flags: ['-node=self', '-auto-reload-config=false'],
@@ -76,4 +76,15 @@ t.test("the manual's examples of prefer and serve_critical work, and explain and
   t.match(explained, /3 of 3 instances, 2 of them as a last resort\n[^]*Because: +fewer than 50% of the instances/)
   t.equal(explained.match(/ b\.web\.service/g)?.length, 1, 'half of the instances with that tag are healthy')
   t.match(await problems(), /dns-serving-critical[^]*"web"/)
+
+  writeConf(path.join(agent.conf, 'weighted.json5'), example('weighted:'))
+  await cli('reload')
+  await put('/v1/catalog/register', {
+    Node: 'n2',
+    SkipNodeUpdate: true,
+    Service: { Service: 'web', Weights: { Passing: 9, Warning: 0 } },
+    Check: { Name: 'web', ServiceID: 'web', Status: 'warning' },
+  })
+  t.equal(await resolved('web'), '4')
+  t.match(await cli('explain', 'web'), /draws by weight\n[^]*Weight: +0\n[^]*SRV only: its weight is 0[^]*Weight: +1\n/)
 })

@@ -76,6 +76,7 @@ function changeText(change: ChangeRow | undefined, now: number): readonly string
 function nameText(name: DnsName): string {
   const { Name, Nearer } = name
   if (Nearer !== undefined) return `${Name} (SRV only: dns_config.prefer chooses the instances of this ${Nearer})`
+  if (name.ZeroWeight) return `${Name} (SRV only: its weight is 0, and dns_config.weighted is set)`
   return name.InAddressAnswers ? Name : `${Name} (SRV only: a better priority is healthy)`
 }
 
@@ -106,6 +107,7 @@ function instanceText(
     ['Tag checks', Object.entries(instance.TagsFromChecks).map(([tag, check]) => `${tag} is ${result(check)}`)],
     ['Maintenance', Maintenance.length === 0 ? ['no'] : Maintenance],
     ['Priority', [String(instance.Priority)]],
+    ['Weight', instance.Weight === undefined ? [] : [String(instance.Weight)]],
     ['ACL', [ACL === 'allowed' || ACL === 'denied' ? `${ACL} for ${token}` : ACL]],
     ['Names', instance.Names.map(nameText)],
     ['Revision', instance.Agent?.Revisions.map(({ Revision, Directory }) => `${Revision} in ${Directory}`) ?? []],

@@ -17,7 +17,7 @@ import {
 } from './facts.js'
 import type { AgentReport } from './agent-reports.js'
 import { longerNames } from './longer-names.js'
-import { selectionNotes } from './selection.js'
+import { drawnWeight, selectionNotes } from './selection.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
 import type { ChangeRow } from '../changes/report.js'
 
@@ -27,6 +27,8 @@ export interface DnsName {
   readonly InAddressAnswers: boolean
   /** Where that nearer one is: in the agent's `node`, `zone` or `region`. */
   readonly Nearer?: string
+  /** Set if it is left out of address answers because its weight is 0 instead. */
+  readonly ZeroWeight?: true
 }
 
 export interface InstanceExplanation {
@@ -49,6 +51,8 @@ export interface InstanceExplanation {
   readonly Synced: boolean | null
   readonly SyncProblem?: string
   readonly Priority: number
+  /** Set if `dns_config.weighted` applies to it. */
+  readonly Weight?: number
   /** The reasons given for the maintenance of the service and its node. */
   readonly Maintenance: readonly string[]
   readonly Checks: readonly (Pick<CheckRow, 'CheckID' | 'Name'> & TagCheckRow)[]
@@ -101,6 +105,7 @@ export function explain(facts: Facts, reports: ReadonlyMap<string, AgentReport>)
         Synced: problem === undefined ? (isCompared ? true : null) : false,
         ...(problem !== undefined && { SyncProblem: problem }),
         Priority: priorityOf(service),
+        ...drawnWeight(verdict, instance.selected),
         Maintenance: checks.filter(isMaintenance).map(maintenanceText),
         Checks: checks.filter(check => !isMaintenance(check)).map(checkResult),
         TagsFromChecks: (isKnown ? declared.TagsFromChecks : undefined) ?? {},
@@ -251,8 +256,15 @@ function namesByInstance({
 /** Returns nothing if the name does not select the instance. */
 function dnsName(Name: string, selected: SelectedInstance | undefined): readonly DnsName[] {
   if (selected === undefined) return []
-  const { Types, Nearer } = selected
-  return [{ Name, InAddressAnswers: Types.some(type => type !== 'SRV'), ...(Nearer && { Nearer }) }]
+  const { Types, Nearer, ZeroWeight } = selected
+  return [
+    {
+      Name,
+      InAddressAnswers: Types.some(type => type !== 'SRV'),
+      ...(Nearer && { Nearer }),
+      ...(ZeroWeight && { ZeroWeight }),
+    },
+  ]
 }
 
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority

@@ -1,5 +1,5 @@
-// Describes how `dns_config.serve_critical` has changed the answers for a name. Pure.
-import type { DnsVerdict } from './verdict.js'
+// Describes how `dns_config.serve_critical` and `dns_config.weighted` have changed the answers for a name. Pure.
+import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
 /** Why the answers have unhealthy instances. Agents up to 0.6.0 omit the setting, which is then `true`. */
 export const lastResortReason = (setting: DnsVerdict['ServeCritical']): string =>
@@ -7,9 +7,21 @@ export const lastResortReason = (setting: DnsVerdict['ServeCritical']): string =
     ? `fewer than ${setting} of the instances are healthy, and dns_config.serve_critical is set`
     : 'no instance is healthy, and dns_config.serve_critical is set'
 
-export function selectionNotes({ ServeCritical }: DnsVerdict): readonly string[] {
-  if (typeof ServeCritical !== 'string') return []
-  return [
-    `fewer than ${ServeCritical} of the instances with the best priority are healthy, in all or in one address family, so dns_config.serve_critical adds the healthy backups, and then unhealthy instances if there are still too few`,
-  ]
+export function selectionNotes({ ServeCritical, Weighted }: DnsVerdict): readonly string[] {
+  const notes: string[] = []
+  if (typeof ServeCritical === 'string')
+    notes.push(
+      `fewer than ${ServeCritical} of the instances are healthy, in total or in one address family, so dns_config.serve_critical adds the healthy backups, and unhealthy instances if those are too few`,
+    )
+  if (Weighted) notes.push('each A or AAAA answer has one address, which dns_config.weighted draws by weight')
+  return notes
+}
+
+/** Returns the weight with which an instance is drawn, if it takes part in a weighted answer. */
+export function drawnWeight(
+  { Weighted }: DnsVerdict,
+  selected: SelectedInstance | undefined,
+): { readonly Weight?: number } {
+  const Weight = selected?.ZeroWeight ? 0 : selected?.Endpoint?.Weight
+  return Weighted && Weight !== undefined ? { Weight } : {}
 }

@@ -19,6 +19,8 @@ export interface SelectedInstance {
   readonly LastResort?: true
   /** Set if `dns_config.prefer` leaves it out of address answers: `node`, `zone` or `region`. */
   readonly Nearer?: string
+  /** Set if `dns_config.weighted` leaves it out of address answers. */
+  readonly ZeroWeight?: true
 }
 
 /** `/v1/agent/dns/verdict`: what the agent's DNS server answers for a name, as far as the token may know. */
@@ -40,5 +42,7 @@ export interface DnsVerdict {
   readonly Instances: readonly SelectedInstance[]
   /** The value of `dns_config.serve_critical`, while it changes an answer. */
   readonly ServeCritical?: true | string
+  /** Set if `dns_config.weighted` draws one instance for each address answer. */
+  readonly Weighted?: true
   readonly Warnings?: readonly { readonly Cause: string; readonly Remedy: string }[]
 }

@@ -1,16 +1,11 @@
-/**
- * Returns a list of one item, chosen in proportion to its weight. Items of weight 0 are chosen only if all have that
- * weight.
- */
+import { weightedDraw } from '../../lib/data/weighted-draw.js'
+
+/** Returns a list of one item, which is drawn as `dns_config.weighted` draws an address. */
 export function pickByWeight<Item extends { readonly Weight: number }>(
   items: readonly Item[],
   random: () => number,
 ): readonly Item[] {
-  const total = items.reduce((sum, { Weight }) => sum + Weight, 0)
-  let remaining = Math.floor(random() * (total === 0 ? items.length : total))
-  for (const item of items) {
-    remaining -= total === 0 ? 1 : item.Weight
-    if (remaining < 0) return [item]
-  }
-  return []
+  const weights = items.map(({ Weight }) => Weight)
+  const at = weightedDraw(weights, random)()
+  return items.slice(at, at + 1)
 }

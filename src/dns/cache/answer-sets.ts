@@ -19,6 +19,8 @@ export interface AnswerObserver {
   onSelected(selection: ServedInstances, datacenter: string): void
   /** The instances that `dns_config.prefer` leaves out, and where the preferred ones are. */
   onFarther(instances: readonly Instance[], preferred: Proximity): void
+  /** `dns_config.weighted` draws one of the records. It omits those of weight 0 if there are others. */
+  onWeighted(zeroWeight: readonly Instance[]): void
   /** `endpoint` is undefined for an SRV record. */
   onRecord(instance: Instance, endpoint: InstanceEndpoint | undefined): void
 }

@@ -1,5 +1,6 @@
 import type { Topic } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { weightedDraw } from '../../lib/data/weighted-draw.js'
 import type { CriticalAnswer } from '../critical-answers.js'
 import { Orders } from './orders.js'
 import type { AnswerSet } from '../records/records.js'
@@ -25,7 +26,8 @@ const minAge = 100
 
 /**
  * An encoded answer set, ready to send. Variants with different record orders are encoded on demand and served at
- * random. It stays valid until its topics or the settings change, or it expires.
+ * random. A weighted set has one variant for each unit, and serves them by weight. It stays valid
+ * until its topics or the settings change, or it expires.
  */
 export class CachedAnswer {
   readonly #epoch: number
@@ -45,6 +47,8 @@ export class CachedAnswer {
   readonly #indexes: readonly number[]
   readonly #orders: Orders
   readonly #hasOneOrder: boolean
+  /** Draws a unit of a weighted set. */
+  readonly #draw: (() => number) | undefined
   readonly #variants: (Buffer | undefined)[]
   readonly #serves: number[]
   readonly #writtenAt: number[]
@@ -76,10 +80,12 @@ export class CachedAnswer {
     this.#topics = set.sources
     this.#indexes = set.sources.map(topic => topic.index)
     this.#orders = new Orders(set.units.length, !set.shuffled, random)
-    this.first = write(this.#orders.next())
+    this.#draw = set.weights && weightedDraw(set.weights, random)
+    const firstAt = this.#draw?.() ?? 0
+    this.first = write(this.#draw === undefined ? this.#orders.next() : [firstAt])
     this.#hasOneOrder = this.#orders.rounds === 1
-    const count = variantCount(this.#orders.rounds, this.first.length)
-    this.#variants = Array.from({ length: count }, (_, at) => (at === 0 ? this.first : undefined))
+    const count = set.weights?.length ?? variantCount(this.#orders.rounds, this.first.length)
+    this.#variants = Array.from({ length: count }, (_, at) => (at === firstAt ? this.first : undefined))
     this.#serves = this.#variants.map((_, at) => (at === 0 ? 1 : 0))
     this.#writtenAt = this.#variants.map((_, at) => (at === 0 ? now : 0))
     this.bytes = count * this.first.length + set.units.length * unitBytes
@@ -101,6 +107,10 @@ export class CachedAnswer {
   /** Returns the next packet to send. The caller must set its ID. */
   nextPacket(): Buffer {
     if (this.#hasOneOrder) return this.first
+    if (this.#draw !== undefined) {
+      const drawn = this.#draw()
+      return (this.#variants[drawn] ??= this.#write([drawn]))
+    }
     const at = this.#variants.length === 1 ? 0 : Math.floor(this.#random() * this.#variants.length)
     const variant = this.#variants[at]
     const served = this.#serves[at] ?? 0

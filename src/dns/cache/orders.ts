@@ -1,4 +1,10 @@
 import { shuffled } from '../../lib/data/shuffled.js'
+import { weightedDraw } from '../../lib/data/weighted-draw.js'
+import type { AnswerSet } from '../records/records.js'
+
+/** Returns the indexes of the units for a single answer. */
+export const orderOf = ({ units, shuffled: isShuffled, weights }: AnswerSet, random: () => number): readonly number[] =>
+  weights === undefined ? new Orders(units.length, !isShuffled, random).next() : [weightedDraw(weights, random)()]
 
 /**
  * An endless sequence of orders for an answer's units. Each round shuffles the units and yields every rotation once, so

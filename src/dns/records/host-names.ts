@@ -1,5 +1,5 @@
-import { shuffled } from '../../lib/data/shuffled.js'
 import type { ZoneQuestion } from '../cache/answer-sets.js'
+import { orderOf } from '../cache/orders.js'
 import type { DnsLookupContext } from '../lookup-context.js'
 import type { DnsTarget } from './instance-addresses.js'
 import { isDomainName } from '../names.js'
@@ -47,8 +47,8 @@ function recordsOf(
   const set = question.depth > 0 ? context.resolveInZone(context, host, type, question.depth - 1) : undefined
   if (set !== undefined) {
     // The target's records are shuffled only once, so the answer must not be cached for long.
-    if (set.units.length > 1) context.limitMaxAge(1000)
-    const units = set.shuffled ? shuffled(set.units, context.random) : set.units
+    if (set.units.length > 1) context.limitMaxAge(set.weights === undefined ? 1000 : 0)
+    const units = orderOf(set, context.random).flatMap(at => set.units[at] ?? [])
     return units
       .slice(0, set.oneOf ? 1 : units.length)
       .flatMap(unit => unit.answers)

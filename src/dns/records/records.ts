@@ -60,6 +60,8 @@ export interface AnswerSet {
   readonly distinct: boolean
   /** Whether the units are returned in a new random order each time. */
   readonly shuffled: boolean
+  /** The weight of each unit. If set, each answer has one unit, which is drawn by weight. */
+  readonly weights?: readonly number[]
   /** Whether the units differ in priority. */
   readonly ranked: boolean
   /** Whether only the first unit is returned, because a name can have only one CNAME. */

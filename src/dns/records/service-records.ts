@@ -15,6 +15,7 @@ import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord, RecordUnit } from './records.js'
 import { sampleUnits } from './sample.js'
 import { servedInstances } from './serve-critical.js'
+import { weightedUnits } from './weighted.js'
 
 interface AnswerContext {
   readonly context: DnsLookupContext
@@ -114,7 +115,22 @@ function answerInstances(
   // A query with `Near` has its own idea of distance, and the nearest critical instance may really be down.
   if (question.type !== recordType.SRV && local && shuffle && !isLastResort)
     instances = preferred(shared, service, instances)
-  return recordsOf(shared, instances, shuffle)
+  const isAddressQuery = question.type === recordType.A || question.type === recordType.AAAA
+  return isAddressQuery && shuffle && context.profile.isWeighted(service)
+    ? weightedRecordsOf(shared, instances)
+    : recordsOf(shared, instances, shuffle)
+}
+
+/** Applies `dns_config.weighted`. As in any answer, host names are used only if there are no addresses. */
+function weightedRecordsOf(shared: AnswerContext, instances: readonly Instance[]): AnswerSet {
+  const { context, question } = shared
+  const addresses = weightedUnits(instances, one => addressUnit(shared, one))
+  const units = addresses.length > 0 ? addresses : weightedUnits(instances, one => hostUnit(shared, one))
+  if (units.length === 0) return noData(context, question)
+  question.observer?.onWeighted(instances.filter(one => weightOf(one) === 0))
+  for (const { instance } of units) question.observer?.onRecord(instance, endpointOf(shared, instance))
+  const weights = units.map(({ weight }) => weight)
+  return answerSet(context, { units, weights, shuffled: true, isCounted: true, oneOf: true })
 }
 
 function recordsOf(shared: AnswerContext, instances: readonly Instance[], shuffle: boolean): AnswerSet {

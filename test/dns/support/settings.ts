@@ -39,6 +39,7 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
       prefer: {},
       preferMinInstances: {},
       serveCritical: {},
+      weighted: {},
       onlyPassing: false,
       enableTruncate: undefined,
       udpAnswerLimit: 3,

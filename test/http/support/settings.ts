@@ -74,6 +74,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
     prefer: {},
     preferMinInstances: {},
     serveCritical: {},
+    weighted: {},
     onlyPassing: false,
     enableTruncate: undefined,
     udpAnswerLimit: 3,

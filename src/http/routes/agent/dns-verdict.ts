@@ -42,6 +42,7 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
     AgeSeconds: InDNS === null ? 0 : Number.isFinite(trace.age) ? Math.floor(trace.age / 1000) : -1,
     Instances: (isEnabled ? instances : []).map(instanceJson),
     ...(InDNS === true && trace.serveCritical !== undefined && { ServeCritical: trace.serveCritical }),
+    ...(InDNS === true && trace.isWeighted && { Weighted: true }),
     ...(Warnings.length > 0 && { Warnings }),
   }
   // A caller that sees no instance must not learn that the name has any.
@@ -50,7 +51,7 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
 }
 
 function instanceJson(traced: DnsTrace['instances'][number]) {
-  const { instance, types, isLastResort, nearer, endpoint } = traced
+  const { instance, types, isLastResort, nearer, hasZeroWeight, endpoint } = traced
   const { node, service } = instance
   const isSrvOnly = types.every(type => type === 'SRV')
   return {
@@ -63,6 +64,7 @@ function instanceJson(traced: DnsTrace['instances'][number]) {
     Endpoint: endpoint ? { Address: endpoint.address, Port: endpoint.port, Weight: endpoint.weight } : null,
     ...(isLastResort && { LastResort: true }),
     ...(nearer !== undefined && isSrvOnly && { Nearer: nearer }),
+    ...(hasZeroWeight && isSrvOnly && { ZeroWeight: true }),
   }
 }
 
