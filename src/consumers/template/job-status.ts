@@ -24,6 +24,7 @@ export class JobStatus {
   #failure: RenderFailure | undefined
   #waitingFor: readonly GuardedText[] = []
   #filtered: readonly GuardedText[] = []
+  #servesCritical = false
   #lastRender: number | undefined
   #lastWrite: number | undefined
   #lastError: TemplateStatus['lastError']
@@ -53,6 +54,7 @@ export class JobStatus {
       lastError: this.#lastError,
       waitingFor: this.#waitingFor,
       filtered: this.#filtered,
+      servesCritical: this.#servesCritical,
       isCommandPending: this.#isCommandPending,
       lastCommand: this.#lastCommand,
     }
@@ -63,7 +65,13 @@ export class JobStatus {
     const { waitingFor = [], filtered = [] } = rendering ?? {}
     const { log, clock, onEvent } = this.#deps
     const destination = this.#destination
-    if (isCurrent) this.#lastRender = clock.now()
+    if (isCurrent) {
+      const servesCritical = rendering?.servesCritical === true
+      if (servesCritical && !this.#servesCritical)
+        log.warn('template has unhealthy instances, because serveCritical found too few healthy ones', { destination })
+      this.#servesCritical = servesCritical
+      this.#lastRender = clock.now()
+    }
     if (failure !== undefined) this.#error(failure.message, this.#failure?.message)
     else if (this.#failure !== undefined) log.info('template recovered', { destination })
     const missing = waitingFor.map(one => this.#loggable(one)).join(', ')

@@ -44,6 +44,8 @@ export interface Rendering {
   readonly results: QueryResults
   /** The queries whose results ACLs have filtered. */
   readonly filtered: readonly GuardedText[]
+  /** Whether `serveCritical` has returned an unhealthy instance. */
+  readonly servesCritical: boolean
   /** Set if the output must not replace a file, because ACLs now hide entries that the baseline has. */
   readonly hidden: GuardedText | undefined
 }
@@ -66,7 +68,14 @@ export function templateFailure(error: TemplateError, reads?: readonly DataRead[
   return { message, isTransient: false, isInTemplate: true }
 }
 
-const nothingRead = { waitingFor: [], reads: [], results: new Map(), filtered: [], hidden: undefined }
+const nothingRead = {
+  waitingFor: [],
+  reads: [],
+  results: new Map(),
+  filtered: [],
+  servesCritical: false,
+  hidden: undefined,
+}
 
 /** Renders one template, and stays subscribed to the queries that it used last. */
 export class Renderer {
@@ -160,6 +169,7 @@ class Pass implements RenderContext {
   readonly sandboxPath: string
   readonly used = new Map<string, { readonly query: TemplateQuery } & Pick<Input, 'result' | 'failure'>>()
   readonly loading: Input[] = []
+  servesCritical = false
   readonly #deps: RendererDeps
   readonly #inputOf: (query: TemplateQuery) => Input
   readonly #missing = new Map<string, TemplateQuery>()
@@ -226,6 +236,7 @@ class Pass implements RenderContext {
       waitingFor,
       reads,
       results,
+      servesCritical: this.servesCritical,
       filtered: filtered.map(({ query }) => describe(query)),
       hidden: hidden && describe(hidden, name => `ACLs now hide entries of ${name} from the token`),
     }

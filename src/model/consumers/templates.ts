@@ -37,6 +37,8 @@ export interface TemplateStatus {
   readonly waitingFor: readonly GuardedText[]
   /** The queries whose results ACLs have filtered. */
   readonly filtered: readonly GuardedText[]
+  /** Whether the destination has unhealthy instances because of `serveCritical`. */
+  readonly servesCritical: boolean
   readonly isCommandPending: boolean
   readonly lastCommand: { readonly at: number; readonly failure: string; readonly output: GuardedText } | undefined
 }

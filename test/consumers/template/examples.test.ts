@@ -54,3 +54,52 @@ t.test('the Prometheus template uses metrics_port, then the port named metrics, 
   await rig.status('targets', ({ state }) => state === 'ok')
   t.strictSame(rig.read('targets')?.match(/:\d+/g), [':70', ':90', ':80'])
 })
+
+const lb = (service: object = {}) => ({ Tags: ['lb'], ...service })
+
+/** Renders an example for the service `web`, and returns its `server` lines. */
+async function servers(rig: Rig, contents: string, instances: readonly object[]): Promise<readonly string[]> {
+  rig.api.set('/v1/catalog/services', { web: ['lb'] })
+  rig.api.set('/v1/health/service/web', instances)
+  await rig.restart()
+  rig.declare({ out: { contents } })
+  await rig.status('out', ({ state }) => state === 'ok')
+  return rig.read('out')?.match(/(?<=^ +server ).*|^10\S+(?= web\.service)/gm) ?? []
+}
+
+t.test('one setting at the top of an example adds the failing instances once too few pass', async t => {
+  const rig = new Rig(t)
+  const down = { CheckID: 'c', Status: 'critical' }
+  const instances = [
+    instance('a', 'web', lb()),
+    ...['b', 'c', 'd'].map(node => instance(node, 'web', lb(), down)),
+    instance('e', 'web', lb({ Priority: 2 })),
+    instance('f', 'web', lb(), { CheckID: 'serfHealth', Status: 'critical' }),
+    instance('g', 'web', lb(), { CheckID: '_service_maintenance:web', Status: 'critical' }),
+  ]
+  for (const name of ['haproxy', 'nginx', 'hosts'])
+    for (const [setting, expected, servesCritical] of [
+      ['false', '1 5b', false],
+      ['true', '1 5b', false],
+      ['"40%"', '1 5', false],
+      ['"50%"', '1 2 3 4 5', true],
+    ] as const) {
+      const contents = readText(`conf.example/templates/${name}.ctmpl`).replace(':= false -}}', `:= ${setting} -}}`)
+      const lines = await servers(rig, contents, instances)
+      const found = lines.map(line => `${/10\.0\.0\.(\d)/.exec(line)?.[1]}${line.includes('backup') ? 'b' : ''}`)
+      t.equal(found.join(' '), name === 'hosts' ? expected.replace('b', '') : expected, `${name} ${setting}`)
+      t.equal(rig.templates.statuses()[0]?.servesCritical, servesCritical)
+    }
+})
+
+t.test('serveCritical rejects other settings and other lists', async t => {
+  const rig = new Rig(t)
+  rig.declare({
+    setting: { contents: '{{ service "web" "any" | serveCritical 50 }}' },
+    list: { contents: '{{ split "," "a" | serveCritical true }}' },
+  })
+  const errorOf = async (name: string) =>
+    (await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text
+  t.match(await errorOf('setting'), 'expected true, false or a percentage')
+  t.match(await errorOf('list'), 'expected instances')
+})

@@ -20,6 +20,8 @@ export interface RenderContext {
   /** The directory that `file` is confined to, or ''. */
   readonly sandboxPath: string
   readonly scratch: Struct
+  /** Set by `serveCritical` when it returns an unhealthy instance. */
+  servesCritical: boolean
 }
 
 export type RenderCall = FunctionCall<RenderContext>

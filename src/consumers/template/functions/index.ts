@@ -9,6 +9,7 @@ import type { RenderCall, RenderContext } from './context.js'
 import { machineFunctions } from './machine.js'
 import { numberFunctions } from './numbers.js'
 import { regexFunctions } from './regexes.js'
+import { serveCritical } from './serve-critical.js'
 import { stringFunctions } from './strings.js'
 
 const json = (isPretty: boolean, escapesHtml: boolean) =>
@@ -22,6 +23,7 @@ export const templateFunctions: Functions<RenderContext> = {
   ...numberFunctions,
   ...stringFunctions,
   ...regexFunctions,
+  serveCritical,
   scratch: fixed([], ({ context }: RenderCall) => context.scratch),
   executeTemplate: variadic(anyValue, [1, 2], ({ include }, [name, dot]) => include(aString(name), dot)),
   parseJSON: fixed([aString], ({ budget }, text) => parseJson(text, budget)),
