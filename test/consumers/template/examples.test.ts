@@ -103,3 +103,20 @@ t.test('serveCritical rejects other settings and other lists', async t => {
   t.match(await errorOf('setting'), 'expected true, false or a percentage')
   t.match(await errorOf('list'), 'expected instances')
 })
+
+t.test('the HAProxy template scales weights above 256, separately for backups', async t => {
+  const rig = new Rig(t)
+  const contents = readText('conf.example/templates/haproxy.ctmpl')
+  for (const [active, backups, expected] of [
+    [[256, 9, 1, 0], [], '256 9 1 0'],
+    [[900, 100], [], '256 28'],
+    [[65535, 1, 0], [], '256 1 0'],
+    [[9, 1], [9000, 1000], '9 1 256 28'],
+  ] as const) {
+    const instances = [...active, ...backups].map((Passing, at) =>
+      instance('a', `web${at}`, lb({ Weights: { Passing }, Priority: at < active.length ? 1 : 2 })),
+    )
+    const lines = await servers(rig, contents, instances)
+    t.equal(lines.map(line => /weight (\d+)/.exec(line)?.[1]).join(' '), expected)
+  }
+})
