@@ -100,7 +100,7 @@ const sources: Readonly<Record<string, string>> = {
   'Nesting of a YAML value': 'consumers/template/formats/yaml-parse maxNesting',
   'Argument of a query, `file` or `env`': 'consumers/template/queries/query maxArgumentBytes',
   'Queries of one template': 'consumers/template/renderer maxQueries',
-  "Size of the agent's record of what a template was allowed to read. Each entry of a query result takes 5 bytes in the record.":
+  "Size of the agent's record of what a template was allowed to read. Each entry of a query result takes 5 bytes in the record. The record of its failovers has the same limit.":
     'consumers/template/baseline maxPersistedLength',
   'Missing keys that the status of a template lists. The same limit applies to the list of filtered queries.':
     'consumers/template/renderer maxReported',

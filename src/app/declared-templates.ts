@@ -1,6 +1,6 @@
 import type { Agent, Readiness } from '../agent/index.js'
 import type { ClusterChange } from '../cluster/index.js'
-import { Templates } from '../consumers/template/index.js'
+import { Templates, type RecordStore } from '../consumers/template/index.js'
 import { listsInstances } from '../model/consumers/templates.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
@@ -15,6 +15,9 @@ import { withToken } from './local-api.js'
 
 /** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
 const syncWaitMs = { limit: 5000, poll: 25 }
+
+/** The records of failovers share the store of the baselines, whose keys are absolute paths. */
+const failoverPrefix = 'failover:'
 
 interface DeclaredTemplatesDeps {
   readonly agent: Agent
@@ -89,7 +92,10 @@ export class DeclaredTemplates {
     if (this.#isClosed) return
     const templates = agent.declared.templates.size === 0 ? this.#templates : this.#open()
     if (templates === undefined) for (const { path } of lastGood.all()) lastGood.set(path, undefined)
-    for (const { path } of baselines.all()) if (!agent.declared.templates.has(path)) baselines.set(path, undefined)
+    for (const { path: key } of baselines.all()) {
+      const destination = key.startsWith(failoverPrefix) ? key.slice(failoverPrefix.length) : key
+      if (!agent.declared.templates.has(destination)) baselines.set(key, undefined)
+    }
     if (isRequested) templates?.reload()
     templates?.update(agent.declared.templates)
   }
@@ -98,18 +104,20 @@ export class DeclaredTemplates {
     if (this.#templates !== undefined) return this.#templates
     const { agent, clock, lastGood, baselines, log } = this.#deps
     const persisted = new Map(baselines.all().map(({ path, text }) => [path, text]))
+    const records = (prefix: string): RecordStore => ({
+      get: destination => persisted.get(prefix + destination),
+      set: (destination, text) => {
+        persisted.delete(prefix + destination)
+        baselines.set(prefix + destination, text)
+      },
+    })
     return (this.#templates = new Templates({
       api: (path, token, signal, destination = '') =>
         this.#get(withToken(path, token), signal, `the template for ${destination}`),
       clock,
       lastGood,
-      baselines: {
-        get: destination => persisted.get(destination),
-        set: (destination, text) => {
-          persisted.delete(destination)
-          baselines.set(destination, text)
-        },
-      },
+      baselines: records(''),
+      failovers: records(failoverPrefix),
       howToAccept: () => 'run "muster reload"',
       log,
       env: process.env,

@@ -1,6 +1,9 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
 import { newCluster, populate, type Cluster } from '../support/cluster.js'
 import { EmptyArray } from '../support/empty.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 /** Starts two datacenters that are not joined yet. */
@@ -20,6 +23,7 @@ async function startTwoDatacenters(
 }
 
 t.test('a WAN-joined datacenter serves forwarded requests and query failover, and recovers from an outage', async t => {
+  const directory = temporaryDirectory(t, { 'in.ctmpl': '{{ range query "web" }}{{ .Node }} {{ end }}' })
   const { near, far } = await startTwoDatacenters(t)
   const [server] = near.servers
   const [client] = near.clients
@@ -74,6 +78,13 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
     .then(response => response.json())) as { ID: string }
   t.match(await client.get(`/v1/query/${ID}/execute`), { Datacenter: 'dc2', Failovers: 1 })
   await until('DNS fails over too', async () => (await client.dig('web.query.consul', 'SRV')).answer.length === 2)
+  const file = (name: string): string => path.join(directory, name)
+  const template = { source: file('in.ctmpl'), destination: file('agent.out') }
+  client.write('template.json', { templates: [template] })
+  const renderOnce = () => client.cli('template', '-once', `-template=${file('in.ctmpl')}:${file('command.out')}`)
+  await client.cli('reload')
+  t.equal((await renderOnce()).code, 0)
+  await until('the template is rendered', () => fs.existsSync(file('agent.out')))
 
   const ran = await client.cli('exec', '-datacenter=dc2', '-wait=4s', '-verbose', 'echo here')
   t.equal(ran.code, 0, ran.out + ran.err)
@@ -102,6 +113,13 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
   await until('the failover fails', async () => (await client.dig('web.query.consul', 'SRV')).status === 'SERVFAIL')
   t.match((await client.api('/v1/query/web/execute')).headers.get('x-muster-warning'), 'dc2 may have instances')
   t.match(JSON.stringify(await server.get('/v1/agent/problems')), 'query-failover-failed')
+  t.match(await renderOnce(), { code: 1, err: /its failover is incomplete/ })
+  await client.stop('SIGTERM')
+  await client.start()
+  await until('the template reports the failover', async () =>
+    JSON.stringify(await client.get('/v1/agent/problems')).includes('its failover is incomplete'),
+  )
+  for (const name of ['agent.out', 'command.out']) t.equal(fs.readFileSync(file(name), 'utf8'), 'far-s1 far-s2 ', name)
   t.match(await server.api('/v1/catalog/nodes?dc=nowhere').then(response => response.text()), /No path to datacenter/)
   t.equal((await server.api('/v1/catalog/nodes')).status, 200, 'local requests still succeed')
   await Promise.all(far.servers.map(agent => agent.start()))

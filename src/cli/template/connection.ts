@@ -76,6 +76,7 @@ export async function get(
     body,
     index: header('x-consul-index'),
     hint: header('x-muster-hint'),
+    warning: header('x-muster-warning'),
     isFiltered: header('x-consul-results-filtered-by-acls') === 'true',
     usesAcls: tokenClient.hasToken || header('x-consul-default-acl-policy') === 'deny',
   }

@@ -8,7 +8,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import { assertSupported, platform, type ControlRequest } from '../../lib/platform/index.js'
 import type { Io } from '../output/io.js'
-import { baselineFile, baselineFiles } from './baseline-files.js'
+import { baselineFile, baselineFiles, failoverFiles } from './record-files.js'
 import { ConnectionPool } from './connection-pool.js'
 import { connectionOf, get, type AgentConnection } from './connection.js'
 import type { ProcessFiles } from './process-files.js'
@@ -88,6 +88,7 @@ export class TemplateCommandRunner {
       env: this.#env,
       connectionEnv: () => this.#connection.env,
       baselines: baselineFiles(() => this.#usesAcls, log),
+      failovers: failoverFiles(log),
       howToAccept: destination => {
         const { reload } = this.#settings.signals
         return once || reload === 'none' ? `delete ${baselineFile(destination)}` : `send ${reload}`

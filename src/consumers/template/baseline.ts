@@ -4,11 +4,11 @@ import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { List, Struct } from '../../lib/go-template/index.js'
 import type { TemplateQueryResult } from './input.js'
 
-/** Characters that are persisted for one template: about five for each entry, and twenty for each query. */
-const maxPersistedLength = 4 * 1024 * 1024
+/** Characters of a record that are persisted. A baseline has about five for each entry, and twenty for each query. */
+export const maxPersistedLength = 4 * 1024 * 1024
 
-/** Persists baselines by destination. */
-export interface BaselineStore {
+/** Persists one kind of record by destination. */
+export interface RecordStore {
   get(destination: string): string | undefined
   /** Undefined deletes it. Does not throw. */
   set(destination: string, text: string | undefined): void
@@ -23,10 +23,10 @@ export type QueryResults = ReadonlyMap<string, TemplateQueryResult>
  */
 export class Baseline {
   readonly #destination: string
-  readonly #store: BaselineStore | undefined
+  readonly #store: RecordStore | undefined
   #entries: Readonly<Record<string, unknown>>
 
-  constructor(destination: string, store: BaselineStore | undefined) {
+  constructor(destination: string, store: RecordStore | undefined) {
     this.#destination = destination
     this.#store = store
     this.#entries = fieldsOf(tryParseJson(store?.get(destination) ?? ''))
@@ -35,7 +35,7 @@ export class Baseline {
   /** Returns the path of a query that ACLs now filter, and that has lost entries. */
   findHidden(results: QueryResults): string | undefined {
     for (const [path, result] of results) {
-      const before = result.isFiltered ? this.#entries[keyOf(path)] : undefined
+      const before = result.isFiltered ? this.#entries[pathKey(path)] : undefined
       if (typeof before !== 'string') continue
       const now = new Set(unpack(packedEntries(result)))
       if (unpack(before).some(entry => !now.has(entry))) return path
@@ -45,7 +45,7 @@ export class Baseline {
 
   replace(results: QueryResults): void {
     const pairs = [...results].flatMap(([path, result]) =>
-      result.isFiltered || packedEntries(result) === '' ? [] : [[keyOf(path), packedEntries(result)] as const],
+      result.isFiltered || packedEntries(result) === '' ? [] : [[pathKey(path), packedEntries(result)] as const],
     )
     this.#entries = Object.fromEntries(pairs)
     const text = JSON.stringify(this.#entries)
@@ -53,7 +53,7 @@ export class Baseline {
   }
 }
 
-const keyOf = (path: string): string => hash('sha256', path, 'base64url').slice(0, 16)
+export const pathKey = (path: string): string => hash('sha256', path, 'base64url').slice(0, 16)
 
 const packed = new WeakMap<TemplateQueryResult, string>()
 

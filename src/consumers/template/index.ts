@@ -1,4 +1,4 @@
-export type { BaselineStore } from './baseline.js'
+export type { RecordStore } from './baseline.js'
 export { commandEnv } from './command-env.js'
 export { templateDiagnostics } from './compile.js'
 export { defaultRetry, type TemplateApi } from './inputs.js'

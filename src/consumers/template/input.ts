@@ -13,6 +13,8 @@ export interface TemplateQueryResult {
   readonly value: unknown
   /** Whether ACLs hid some entries. */
   readonly isFiltered: boolean
+  /** The response to a prepared query, which shows how its failover went. */
+  readonly failover?: { readonly body: string; readonly warning: string }
 }
 
 /** One reason for all queries, since creating thousands of errors is slow. */

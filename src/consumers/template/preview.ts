@@ -6,6 +6,7 @@ import { unclassified, type GuardedText, type TemplatePreview } from '../../mode
 import type { Baseline } from './baseline.js'
 import { originOf, type Compiled } from './compile.js'
 import { statDestination } from './destination.js'
+import type { Failovers } from './failovers.js'
 import { withSuffix, Renderer, unguarded, type RendererDeps, type Rendering } from './renderer.js'
 
 const timeoutMs = 10_000
@@ -18,6 +19,7 @@ export async function previewTemplate(
   compiled: Compiled,
   deps: RendererDeps,
   baseline: Baseline | undefined,
+  failovers: Failovers | undefined,
 ): Promise<TemplatePreview> {
   const { definition } = declared
   const renderer = new Renderer(definition, deps, () => undefined)
@@ -31,7 +33,7 @@ export async function previewTemplate(
     problem: undefined,
   }
   try {
-    const rendering = await renderer.render(compiled, baseline)
+    const rendering = await renderer.render(compiled, baseline, failovers)
     if (rendering?.output === undefined) return { ...preview, problem: problemOf(rendering) }
     const blocked = rendering.hidden && withSuffix(rendering.hidden, ', so only a second reload would replace the file')
     const text = await diffOf(definition.destination, rendering.output)

@@ -6,6 +6,7 @@ import { platform } from '../../lib/platform/index.js'
 import { unclassified, type DataRead, type GuardedText } from '../../model/consumers/templates.js'
 import type { Baseline, QueryResults } from './baseline.js'
 import type { Compiled } from './compile.js'
+import type { Failovers } from './failovers.js'
 import type { RenderContext } from './functions/context.js'
 import { createScratch } from './functions/scratch.js'
 import type { Input, QueryFailure } from './input.js'
@@ -96,9 +97,13 @@ export class Renderer {
   /**
    * Executes the template until no query is still loading. Resolves to undefined once closed. Calls must not overlap.
    */
-  async render({ template, bytes }: Compiled, baseline?: Baseline): Promise<Rendering | undefined> {
+  async render(
+    { template, bytes }: Compiled,
+    baseline?: Baseline,
+    failovers?: Failovers,
+  ): Promise<Rendering | undefined> {
     for (;;) {
-      const pass = new Pass(this.#definition, this.#deps, query => this.#inputOf(query))
+      const pass = new Pass(this.#definition, this.#deps, query => this.#inputOf(query), failovers)
       const result = await this.#execute(
         template.execute({ context: pass, rejectsMissingKeys: this.#definition.errorOnMissingKey }),
       )
@@ -172,18 +177,25 @@ class Pass implements RenderContext {
   servesCritical = false
   readonly #deps: RendererDeps
   readonly #inputOf: (query: TemplateQuery) => Input
+  readonly #failovers: Failovers | undefined
   readonly #missing = new Map<string, TemplateQuery>()
   #failed: { readonly query: TemplateQuery; readonly failure: QueryFailure } | undefined
   #lacksResult = false
   #readsEnv = false
   #scratch: RenderContext['scratch'] | undefined
 
-  constructor({ sandboxPath }: TemplateDefinition, deps: RendererDeps, inputOf: (query: TemplateQuery) => Input) {
+  constructor(
+    { sandboxPath }: TemplateDefinition,
+    deps: RendererDeps,
+    inputOf: (query: TemplateQuery) => Input,
+    failovers: Failovers | undefined,
+  ) {
     this.now = deps.clock.now()
     this.nodeName = deps.nodeName
     this.sandboxPath = sandboxPath
     this.#deps = deps
     this.#inputOf = inputOf
+    this.#failovers = failovers
   }
 
   get scratch(): RenderContext['scratch'] {
@@ -259,7 +271,8 @@ class Pass implements RenderContext {
     if (this.used.size >= maxQueries) fail(`the template makes more than ${maxQueries} queries`)
     const input = this.#inputOf(query)
     if (input.isLoading) this.loading.push(input)
-    const snapshot = { query, result: input.result, failure: input.failure }
+    const { result, failure } = this.#failovers?.apply(query, input) ?? input
+    const snapshot = { query, result, failure }
     this.used.set(key, snapshot)
     return snapshot
   }

@@ -5,6 +5,7 @@ import { retryDelay } from '../../lib/async/retry-delay.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { TemplateStatus } from '../../model/consumers/templates.js'
 import type { Baseline } from './baseline.js'
+import type { Failovers } from './failovers.js'
 import type { TemplateFilePoller } from './file-poller.js'
 import type { LastGoodSources } from './last-good-sources.js'
 import { JobStatus, type StatusDeps } from './job-status.js'
@@ -41,6 +42,12 @@ export interface JobDeps extends RendererDeps, StatusDeps, WriterDeps {
   readonly print?: ((destination: string, output: Buffer) => void) | undefined
 }
 
+/** What the destination was last rendered from. It outlives a change to the declaration. */
+export interface OutputRecords {
+  readonly baseline: Baseline
+  readonly failovers: Failovers
+}
+
 /** Keeps one destination current. Each change schedules a pass that reads, renders and writes; they never overlap. */
 export class TemplateJob {
   /** Replaced when the declaration moves; the definition stays the same. */
@@ -48,6 +55,7 @@ export class TemplateJob {
   /** Its position among the declared templates. */
   position = 0
   readonly baseline: Baseline
+  readonly failovers: Failovers
   readonly #deps: JobDeps
   readonly #stop = new AbortController()
   readonly #source: TemplateSource
@@ -71,11 +79,17 @@ export class TemplateJob {
   #printed: Buffer | undefined
 
   /** @param predecessor resolves when the previous job for this destination has stopped */
-  constructor(declared: DeclaredTemplate, deps: JobDeps, baseline: Baseline, predecessor: Promise<void> | undefined) {
+  constructor(
+    declared: DeclaredTemplate,
+    deps: JobDeps,
+    { baseline, failovers }: OutputRecords,
+    predecessor: Promise<void> | undefined,
+  ) {
     const { definition } = declared
     const { signal } = this.#stop
     this.declared = declared
     this.baseline = baseline
+    this.failovers = failovers
     this.#deps = deps
     this.#source = new TemplateSource(deps.goodSources, deps.clock)
     this.#status = new JobStatus(definition.destination, deps)
@@ -193,7 +207,7 @@ export class TemplateJob {
     this.#timer?.cancel()
     if (this.#isSourceDue) await this.#compile()
     const { compiled, error } = this.#source
-    const rendering = compiled && (await this.#renderer.render(compiled, this.baseline))
+    const rendering = compiled && (await this.#renderer.render(compiled, this.baseline, this.failovers))
     this.#isBlocked = false
     const writeFailure = rendering?.output && (await this.#deliver(rendering.output, rendering))
     if (this.#stop.signal.aborted) return
@@ -228,8 +242,10 @@ export class TemplateJob {
     this.#writing = writing
     const failure = await writing
     this.#writing = undefined
-    if (failure === undefined) this.baseline.replace(rendering.results)
-    return failure
+    if (failure !== undefined) return failure
+    this.baseline.replace(rendering.results)
+    this.failovers.replace(rendering.results)
+    return undefined
   }
 
   #blockedByAcls({ hidden }: Rendering): RenderFailure | undefined {

@@ -5,16 +5,17 @@ import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import { noSecrets } from '../../lib/text/secret-values.js'
 import type { TemplatePreview, TemplateStatus } from '../../model/consumers/templates.js'
-import { Baseline, type BaselineStore } from './baseline.js'
+import { Baseline, type RecordStore } from './baseline.js'
 import { Commands, type CommandsDeps } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'
+import { Failovers } from './failovers.js'
 import { TemplateFilePoller } from './file-poller.js'
 import { LastGoodSources } from './last-good-sources.js'
 import { defaultRetry, Inputs, type TemplateApi } from './inputs.js'
 import type { RetryPolicy } from './watch-query.js'
 import { previewTemplate } from './preview.js'
 import { Rounds } from './rounds.js'
-import { TemplateJob, type JobDeps } from './template-job.js'
+import { TemplateJob, type JobDeps, type OutputRecords } from './template-job.js'
 
 export interface TemplatesOptions
   extends
@@ -30,7 +31,9 @@ export interface TemplatesOptions
   /** Persists the last valid version of each source, for a restart while it is broken. */
   readonly lastGood?: LastGoodStore
   /** Persists what each template could read, for a restart after its token has lost a permission. */
-  readonly baselines?: BaselineStore
+  readonly baselines?: RecordStore
+  /** Persists the instances that failovers have found, for a restart while their datacenter is down. */
+  readonly failovers?: RecordStore
   /** Whether a change to a source file takes effect without {@link Templates.reload}. */
   readonly watchesSources: boolean
 }
@@ -38,7 +41,8 @@ export interface TemplatesOptions
 /** The running templates of an agent or of `muster template`, by destination. */
 export class Templates {
   readonly #deps: JobDeps
-  readonly #baselines: BaselineStore | undefined
+  readonly #baselines: RecordStore | undefined
+  readonly #failovers: RecordStore | undefined
   readonly #jobs = new Map<string, TemplateJob>()
   /** Jobs that were replaced or removed and may still be writing. */
   readonly #stopping = new Map<string, Promise<void>>()
@@ -49,6 +53,7 @@ export class Templates {
     const commands = new Commands(options)
     let lastYield = Promise.resolve()
     this.#baselines = options.baselines
+    this.#failovers = options.failovers
     this.#deps = {
       ...options,
       inputs: new Inputs(api, files, clock, retry, secrets),
@@ -95,9 +100,9 @@ export class Templates {
     }
     this.#deps.goodSources.retainOnly([...desired.values()].map(({ definition }) => definition))
     for (const [position, [destination, declared]] of [...desired].entries()) {
-      const baseline = previous.get(destination)?.baseline ?? new Baseline(destination, this.#baselines)
+      const records = previous.get(destination) ?? this.#loadRecords(destination)
       const job =
-        this.#jobs.get(destination) ?? new TemplateJob(declared, this.#deps, baseline, this.#stopping.get(destination))
+        this.#jobs.get(destination) ?? new TemplateJob(declared, this.#deps, records, this.#stopping.get(destination))
       job.position = position
       this.#jobs.set(destination, job)
     }
@@ -136,7 +141,13 @@ export class Templates {
       if (compiled instanceof TemplateError) diagnostics.push(...templateDiagnostics(declared))
       else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared) || job.isBlocked)
         previews.push(
-          previewTemplate(declared, compiled, this.#deps, job?.isBlocked === true ? undefined : job?.baseline),
+          previewTemplate(
+            declared,
+            compiled,
+            this.#deps,
+            job?.isBlocked === true ? undefined : job?.baseline,
+            job?.failovers,
+          ),
         )
     }
     return { previews: await Promise.all(previews), diagnostics }
@@ -146,6 +157,13 @@ export class Templates {
   async close(): Promise<void> {
     for (const [destination, job] of this.#jobs) this.#stop(destination, job)
     await Promise.all([...this.#stopping.values(), this.#deps.rounds.close()])
+  }
+
+  #loadRecords(destination: string): OutputRecords {
+    return {
+      baseline: new Baseline(destination, this.#baselines),
+      failovers: new Failovers(destination, this.#failovers),
+    }
   }
 
   #stop(destination: string, job: TemplateJob): void {

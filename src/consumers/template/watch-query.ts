@@ -5,7 +5,7 @@ import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery } from '../watch/index.js'
-import type { Input, QueryFailure } from './input.js'
+import type { Input, QueryFailure, TemplateQueryResult } from './input.js'
 import type { TemplateQuery } from './queries/query.js'
 
 export interface TemplateApiResponse {
@@ -14,6 +14,8 @@ export interface TemplateApiResponse {
   readonly body: string
   /** `X-Muster-Hint`. With an empty result, it means that the token can read nothing of that kind. */
   readonly hint?: string | undefined
+  /** `X-Muster-Warning` */
+  readonly warning?: string | undefined
   /** `X-Consul-Results-Filtered-By-ACLs` */
   readonly isFiltered?: boolean
 }
@@ -36,7 +38,7 @@ const emptyResult = /^\s*(?:\[\]|\{\}|null)?\s*$|^\s*\{\s*"Service":[^[]*"Nodes"
 
 /** Updates an input from the HTTP API until `stop` aborts. */
 export async function watchQuery(
-  { path, parse, pollInterval }: TemplateQuery,
+  { kind, path, parse, pollInterval }: TemplateQuery,
   input: Input,
   stop: AbortSignal,
   deps: WatchQueryDeps,
@@ -44,6 +46,7 @@ export async function watchQuery(
   const { retry, secrets, clock } = deps
   let value: unknown
   let body: string | undefined
+  let warning = ''
   // Counts changes of the body. As the query's result, it saves a second, escaped copy of the body.
   let version = 0
   let index = ''
@@ -59,9 +62,10 @@ export async function watchQuery(
     const response = validated(await sent, secrets)
     stop.throwIfAborted()
     const latest = response.status === 404 ? '' : response.body
-    if (latest !== body) {
+    if (latest !== body || (response.warning ?? '') !== warning) {
       value = parse(latest)
       body = latest
+      warning = response.warning ?? ''
       version++
     }
     isFiltered = response.isFiltered === true
@@ -70,6 +74,11 @@ export async function watchQuery(
     index = response.index
     return mustReread ? { ...response, index: '' } : response
   }
+  const latestResult = (): TemplateQueryResult => ({
+    value,
+    isFiltered,
+    ...(kind === 'query' && { failover: { body: body ?? '', warning } }),
+  })
   const live = liveQuery(
     { path, read: text => text, pick: () => version },
     {
@@ -86,11 +95,11 @@ export async function watchQuery(
         // A changed result is delivered below.
         const { result } = input
         if (stop.aborted || input.isLoading || result === undefined || result.value !== value) return
-        input.update(result.isFiltered === isFiltered ? result : { value, isFiltered }, rejection)
+        input.update(result.isFiltered === isFiltered ? result : latestResult(), rejection)
       },
     },
   )
-  for await (const _ of live.results(stop)) if (!stop.aborted) input.update({ value, isFiltered }, rejection)
+  for await (const _ of live.results(stop)) if (!stop.aborted) input.update(latestResult(), rejection)
 }
 
 /**

@@ -1,5 +1,6 @@
 import { checkPermission, denied, AclFilter } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
+import { failoverWarning } from '../../model/catalog/failover-warning.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
 import {
@@ -224,7 +225,7 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
     const reads = token === '' ? ([{ resource: 'service', isHidden: true }, { resource: 'node' }] as const) : []
     const filtering = { leftOut: aclFilter.hasFiltered, isEmpty: instances.length === 0 }
     // The status stays 200, as in Consul.
-    const warnings = failedDatacenters.map(name => `${name} may have instances, but is down or has rejected the token`)
+    const warnings = failedDatacenters.map(failoverWarning)
     return {
       members,
       headers: [...aclFilterHeaders(filtering, request.caller, filtersBy, reads), ...warningHeader(warnings)],

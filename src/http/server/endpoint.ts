@@ -143,11 +143,13 @@ export class Endpoints {
     signal.throwIfAborted()
     const { status, bytes, headers } = flat
     const hint = headerValue(headers, 'X-Muster-Hint')
+    const warning = headerValue(headers, 'X-Muster-Warning')
     return {
       status,
       index: headerValue(headers, 'X-Consul-Index') ?? '',
       body: bytes.toString(),
       ...(hint !== undefined && { hint }),
+      ...(warning !== undefined && { warning }),
       ...(headerValue(headers, 'X-Consul-Results-Filtered-By-ACLs') === 'true' && { isFiltered: true }),
       ...(headerValue(headers, mayBeFilteredHeader) === 'true' && { mayBeFiltered: true }),
     }

@@ -99,6 +99,7 @@ export const inProcessExchange = (
             ...(response.isFiltered === true ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
             ...(response.mayBeFiltered === true ? [mayBeFilteredHeader, 'true'] : []),
             ...hintHeaders(response.hint),
+            ...(response.warning === undefined ? [] : ['X-Muster-Warning', response.warning]),
           ],
           'application/json',
         )
