@@ -10,7 +10,7 @@ import { transferLeader } from './transfer-leader.js'
 
 const root = '10000000-0000-4000-8000-000000000001'
 const reader = '10000000-0000-4000-8000-000000000002'
-const dnsConfig = { prefer: { '*': 'zone', 'cache': 'node' }, serve_critical: { '*': true } }
+const dnsConfig = { prefer: { '*': 'zone', 'cache': 'node' }, serve_critical: { '*': true, 'half': '100%' } }
 const Rules =
   'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" } node "hidden" { policy = "deny" }'
 
@@ -68,6 +68,14 @@ for (const release of [undefined, releases[2]])
         Service: { Service: 'broken' },
         Check: { Name: 'c', Status: 'critical' },
       })
+      await write('query', { Name: 'half', Service: { Service: 'half' } }, 'POST')
+      for (const [n, Status] of Object.entries({ 7: 'passing', 8: 'critical' }))
+        await write('catalog/register', {
+          Node: `n${n}`,
+          Address: `10.0.0.${n}`,
+          Service: { Service: 'half' },
+          Check: { Name: 'c', Status },
+        })
       const client = async (n: number, zone: string): Promise<ClusterAgent> => {
         const conf = confOf(n, zone, { dns_config: dnsConfig, retry_join: [server.address], leave_on_terminate: false })
         return (await cluster.add({ name: `c${n}`, role: 'client', conf })).start()
@@ -80,6 +88,8 @@ for (const release of [undefined, releases[2]])
       await expect(a, 'cache.service', '2')
       await expect(server, 'web.service', release ? '123' : '12')
       await expect(a, 'q.query', release ? 'NXDOMAIN' : '123')
+      await expect(a, 'half.service', '78')
+      await expect(a, 'half.query', release ? '7' : '78')
       t.match((await a.cli('explain', `-token=${root}`, 'broken')).out, '3 of 4 instances, as a last resort')
       t.match(await (await a.api(`/v1/agent/problems?token=${root}`)).text(), 'dns-serving-critical')
       await until('the metric counts the answers', async () =>
