@@ -60,6 +60,12 @@ export class Reconciler implements NodeInputs {
     return this.#declared
   }
 
+  /** Makes the services of the other sources known before the first reconciliation. Applies nothing. */
+  discoverServices(): void {
+    const context = { ...this.#context(), records: this.records.copy(), log: undefined }
+    this.#declared = this.#collect(noDeclarations, context, () => false).declared
+  }
+
   /** Reconciles with the current declarations, as when a source has changed. */
   reconcile(isRenewed?: IsRenewed, scope?: Scope): Differences {
     return this.reconcileFiles(this.#files.declarations, isRenewed, scope)

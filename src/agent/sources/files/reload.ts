@@ -98,11 +98,16 @@ export class Reloader {
 
   /** Applies the initial load. Reloads wait for this, since the other sources are not known before it. */
   start(): void {
-    const load = this.#load
-    const differences = this.#deps.reconciler.reconcileFiles(load.declared)
+    const { reconciler } = this.#deps
+    // A file whose check refers to a container's service must not run its last good version for a moment.
+    reconciler.discoverServices()
+    const revalidated = this.#loadIfOutdated()
+    const load = revalidated?.load ?? this.#load
+    const differences = reconciler.reconcileFiles(load.declared)
     this.reports.logStart(reportedChanges(differences, noDeclarations, load.declared))
     this.#reader.schedule(load)
     this.#queue.start()
+    if (revalidated !== undefined) this.#apply(load, revalidated.occasion)
     this.revalidate()
   }
 
@@ -112,11 +117,8 @@ export class Reloader {
    * so a new service is never synced without such a check.
    */
   revalidate(): void {
-    const { source, reconciler, clock } = this.#deps
-    const isOutdated = [...this.#load.undeclaredServices].some(([id, wasKnown]) => wasKnown !== reconciler.isKnown(id))
-    if (!isOutdated || !this.#queue.isOpen) return
-    const occasion = { cause: 'file', at: clock.now(), started: clock.monotonic(), scope: 'nothing' } as const
-    this.#apply(source.load({ cause: 'known-services', now: occasion.started }), occasion)
+    const revalidated = this.#queue.isOpen ? this.#loadIfOutdated() : undefined
+    if (revalidated !== undefined) this.#apply(revalidated.load, revalidated.occasion)
   }
 
   /** Reads all files, and ends all delays. Config errors go in the report, so only an internal error rejects. */
@@ -148,6 +150,14 @@ export class Reloader {
     this.#queue.close(this.reports.last)
     await this.#queue.current
     this.reports.close()
+  }
+
+  #loadIfOutdated(): { readonly load: ConfigLoad; readonly occasion: Occasion } | undefined {
+    const { source, reconciler, clock } = this.#deps
+    const isOutdated = [...this.#load.undeclaredServices].some(([id, wasKnown]) => wasKnown !== reconciler.isKnown(id))
+    if (!isOutdated) return undefined
+    const occasion = { cause: 'file', at: clock.now(), started: clock.monotonic(), scope: 'nothing' } as const
+    return { load: source.load({ cause: 'known-services', now: occasion.started }), occasion }
   }
 
   async #perform({ cause, changed }: ReloadRequest): Promise<ReloadReport> {
