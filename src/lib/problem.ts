@@ -24,6 +24,7 @@ export const problemSeverities = {
   'change-log-copy-failed': 'warning',
   'template-failed': 'error',
   'template-waiting': 'warning',
+  'template-serving-critical': 'warning',
   'watch-failed': 'warning',
   'source-unreachable': 'error',
   'source-error': 'error',

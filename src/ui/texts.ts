@@ -122,7 +122,7 @@ export const texts = {
     goneDetail: 'It is not registered, or you do not have permission to view it.',
     names: 'DNS names',
     noRecords: 'nothing: no instance passes its checks',
-    lastResort: 'No instance is healthy, so this agent answers with failing ones (dns_config.serve_critical).',
+    lastResort: 'Too few instances are healthy, so this agent answers with failing ones (dns_config.serve_critical).',
     nearer: (group: string, leftOut: number) =>
       `This agent prefers its own ${group}, and leaves ${count(leftOut, 'instance')} out of address answers (dns_config.prefer).`,
     passing: (passing: number, all: number) =>

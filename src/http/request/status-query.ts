@@ -26,13 +26,15 @@ export function readStatusQuery(query: RequestQuery): StatusQuery {
       'invalid revision',
       `specify one line of 1 to ${maxRevisionLength} characters, as in the REVISION file`,
     )
-  const flag = (name: string): boolean => query.flag(name, `invalid value for ${name}: use true or false`)
-  const ignoresEarlierFailures = flag('ignore-earlier-failures')
+  const ignoresEarlierFailures = query.flag(
+    'ignore-earlier-failures',
+    'invalid value for ignore-earlier-failures: use true or false',
+  )
   return {
     nodes,
     services: query.all('service'),
     revision,
-    isSettled: flag('settled') || ignoresEarlierFailures,
+    isSettled: query.flag('settled', 'invalid value for settled: use true or false') || ignoresEarlierFailures,
     ignoresEarlierFailures,
   }
 }

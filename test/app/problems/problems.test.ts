@@ -119,3 +119,14 @@ void t.test('the agent reports "mirror-failing" if the Consul cluster that it mi
   const agent = await startAgent(t, { dev: true, conf: { 'a.json': { mirror: { address: 'http://127.0.0.1:1' } } } })
   t.match(await untilCodes(agent, 'mirror-failing'), [{ Subject: 'http://127.0.0.1:1', Cause: /ECONNREFUSED/ }])
 })
+
+void t.test('a template that lists failing instances is a problem until they recover', async t => {
+  const destination = path.join(temporaryDirectory(t), 'out')
+  const template = { contents: '{{ service "web" "any" | serveCritical true | len }}', destination }
+  const agent = await startAgent(t, {
+    conf: { 'web.json': { service: { name: 'web', check: { ttl: '1h' } }, template } },
+  })
+  t.match(await untilCodes(agent, 'template-serving-critical'), [{ Subject: destination }])
+  await agent.api('/v1/agent/check/pass/service:web', { method: 'PUT' })
+  await untilCodes(agent)
+})

@@ -95,7 +95,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   await go('#/services/batch')
   await page.getByText('This agent prefers its own node, and leaves 1 instance out').waitFor()
   await go('#/services/cart')
-  await page.getByText('No instance is healthy, so this agent answers with failing ones').waitFor()
+  await page.getByText('Too few instances are healthy, so this agent answers with failing ones').waitFor()
 
   await page.setViewportSize(narrow)
   await go('#/')
