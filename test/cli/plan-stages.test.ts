@@ -77,6 +77,14 @@ const cases: readonly Case[] = [
     { a: service('web'), d: { kv: [{ key: 'k', value: 'v' }] } },
     'a d|b c',
   ),
+  [
+    'an alias has a canary when its target changes',
+    checkout(onBoth(service('proxy', { check: { alias_service: 'db' } })), { 'common/db.json': service('db') }),
+    checkout(onBoth(service('proxy', { check: { alias_service: 'db' } })), {
+      'common/db.json': service('db', { id: '2' }),
+    }),
+    'a|b|c d',
+  ],
   edit(
     'the target of a new alias comes first',
     {},

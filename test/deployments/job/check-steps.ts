@@ -6,7 +6,7 @@ import { everywhere, harmsOf, initialConditions, instancesOf, servedNames, type 
 import { Job } from './job.js'
 import { Lookups } from './lookups.js'
 import { assertSettled, jobViolations } from './oracle.js'
-import { hosts, type Host, type Repository } from './repository.js'
+import { hosts, server, type Host, type Repository } from './repository.js'
 import type { Outcome, Step } from './steps.js'
 
 /** Only a hang reaches this. */
@@ -124,7 +124,11 @@ class Run {
     const conditions = this.#conditions
     await this.#lookUpUntil(target)
     this.#fleet.reporting = [...instancesOf(before), ...instancesOf(target)]
-    const result = await this.#job.run(expected === 'pass' ? longWait : shortWait, [])
+    // As the manual says for the fix of a key. The job needs that only if another commit is partly deployed.
+    const isPartlyDeployed = new Set(Object.values(before)).size > 1
+    const hasBadKey = harmsOf(before, conditions).some(({ isGlobal }) => isGlobal)
+    const namesServer = expected === 'pass' && isPartlyDeployed && hasBadKey
+    const result = await this.#job.run(expected === 'pass' ? longWait : shortWait, namesServer ? [server] : [])
     this.#jobOutput = result.output
     this.#log(
       `  it has ${result.hasPassed ? 'passed' : 'failed'}, and copied to ${result.contacted.join(', ') || 'no host'}`,

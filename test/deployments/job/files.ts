@@ -113,7 +113,7 @@ class Tree {
       const text = `#!/bin/sh\n# Version ${script.version}\n${script.isBroken ? 'tset' : 'test'} ${test[target]} || exit 2\n`
       const directory = script.isShared ? 'common/scripts' : pathOf(owner.directory)
       const file = this.#attach(`${directory}/${script.name}.sh`, text)
-      return { args: [isBroken ? `${file}h` : file] }
+      return { args: [isBroken ? `/missing${file}` : file] }
     }
     if (kind === 'ttl') return { ttl: '1m' }
     if (kind === 'alias') return { alias_service: isBroken ? 'unknown' : aliasTarget }

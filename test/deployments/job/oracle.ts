@@ -7,6 +7,7 @@ import {
   harmsOf,
   instancesOf,
   isDrained,
+  keyOf,
   servedNames,
   tagsOf,
   uncertainIn,
@@ -38,7 +39,15 @@ export function jobViolations({ expected, result, reached, before, after, condit
   const harmedHosts = (deployed: Deployed) =>
     new Set(harmsOf(deployed, conditions).flatMap(harm => (harm.isVerifiable && !harm.isGlobal ? harm.host : [])))
   const harmed = harmedHosts(after)
-  if (harmed.size > Math.max(1, harmedHosts(before).size))
+  // A host that gains a service must precede the harmed host that loses it. The manual warns of this conflict.
+  const keysOf = (deployed: Deployed) => instancesOf(deployed).map(({ key }) => key)
+  const earlier = harmedHosts(before)
+  for (const { key, host, service } of instancesOf(after)) {
+    const isMoved =
+      !keysOf(before).includes(key) && [...earlier].some(from => keysOf(before).includes(keyOf(service.name, from)))
+    if (isMoved && !earlier.has(host)) harmed.delete(host)
+  }
+  if (harmed.size > Math.max(1, earlier.size))
     violations.push(`the harm has spread to ${[...harmed].join(', ')}, each of which could verify it`)
   return violations
 }

@@ -29,6 +29,8 @@ export interface Definition {
   readonly startsProgram: boolean
   /** What it reads: {@link declaredData}, or the result of {@link hostName}. */
   readonly reads?: readonly string[]
+  /** The IDs of the services on its own host whose health it follows. */
+  readonly aliasTargets?: readonly string[]
 }
 
 /** Includes the settings that name a file. Several definitions may have the same name. */
@@ -65,7 +67,8 @@ function ofChecks(name: string, checks: readonly CheckDefinition[]): Definition 
   const reads = kinds.flatMap(kind =>
     kind.type === 'alias' && kind.node !== '' ? [hostName(kind.node), declaredData] : [],
   )
-  return { ...defined(name, kinds, hasProgram), reads }
+  const aliasTargets = kinds.flatMap(kind => (kind.type === 'alias' && kind.node === '' ? kind.service : []))
+  return { ...defined(name, kinds, hasProgram), reads, aliasTargets }
 }
 
 function defined(name: string, values: unknown, startsProgram = false): Definition {

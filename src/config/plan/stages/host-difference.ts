@@ -41,7 +41,10 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
   // The plan itself finds named files anywhere in the checkout, and config files that are invalid in OLD.
   const configFiles = new Set([before, after].flatMap(({ load, files }) => load.files.map(f => files.nameOf(f.path))))
   const planned = applied.filter(({ kind }) => kind === 'file').map(({ id }) => id)
+  const changedIds = new Set(applied.filter(({ kind }) => kind === 'service').map(({ id }) => id))
+  const followers = current.filter(({ aliasTargets = [] }) => aliasTargets.some(id => changedIds.has(id)))
   const changed = [
+    ...followers.map(({ name }) => name),
     ...applied.flatMap(change => namesOf(change, comparison)),
     ...settings.map(({ key }) => `setting ${key}`),
     ...planned.filter(file => configFiles.has(file)).map(file => fileName(file, target)),
