@@ -265,7 +265,7 @@ export class PolledChecks {
     if (result.status !== 'passing' && this.#deps.ignoresFailure?.(check.definition.id) === true) return
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
-    check.runs.add(startedAt, result.status !== 'critical')
+    check.runs.add(startedAt, result.status)
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })
   }
 

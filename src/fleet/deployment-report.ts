@@ -25,6 +25,7 @@ export interface UnprovenCheck {
 export const findingStates = [
   'not-run',
   'failed',
+  'warning',
   'awaits-report',
   'tag-lost',
   'maintenance',

@@ -4,6 +4,7 @@ import type { Finding, FindingState } from './deployment-report.js'
 const stateTexts: Readonly<Record<FindingState, string>> = {
   'not-run': 'has not run yet',
   'failed': 'failed in its latest run',
+  'warning': 'passed before, and now has a warning',
   'awaits-report': 'waits for a report from the application',
   'tag-lost': 'has stopped passing',
   'maintenance': 'has not succeeded, and is in maintenance mode',

@@ -1,3 +1,5 @@
+import type { CheckStatus } from './catalog/health.js'
+
 /** When the runs of a check or a watch handler began, in monotonic ms. -Infinity means never. */
 export interface Runs {
   /** Of the latest run that has finished. */
@@ -5,14 +7,19 @@ export interface Runs {
   readonly succeededAt: number
   /** Of the first failure since the last success. Undefined unless the latest run has failed. */
   readonly failingSince: number | undefined
+  /** Likewise for warnings, which count as successes. */
+  readonly warningSince?: number | undefined
 }
 
 export class RunRecord implements Runs {
   latestAt = -Infinity
   succeededAt = -Infinity
   failingSince: number | undefined
+  warningSince: number | undefined
 
-  add(startedAt: number, hasSucceeded: boolean): void {
+  add(startedAt: number, result: CheckStatus): void {
+    const hasSucceeded = result !== 'critical'
+    this.warningSince = result === 'warning' ? (this.warningSince ?? startedAt) : undefined
     this.latestAt = startedAt
     if (hasSucceeded) this.succeededAt = startedAt
     this.failingSince = hasSucceeded ? undefined : (this.failingSince ?? startedAt)

@@ -19,7 +19,8 @@ function polledState({ kind, runs }: ObservedCheck, suspicion: Suspicion | undef
   // An unchanged watch is no part of the deployment.
   if (suspicion === undefined && kind === 'watch') return undefined
   if (runs.latestAt === -Infinity || runs.latestAt < (suspicion?.since ?? -Infinity)) return 'not-run'
-  if (suspicion !== undefined) return kind === 'tag' ? 'tag-lost' : 'failed'
+  if (suspicion !== undefined && kind === 'tag') return 'tag-lost'
+  if (suspicion !== undefined) return runs.warningSince === undefined ? 'failed' : 'warning'
   return runs.failingSince === undefined || kind === 'tag' ? undefined : 'failed-earlier'
 }
 

@@ -2,8 +2,11 @@ import type { LastGoodStore } from '../../config/index.js'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import type { ObservedCheck } from '../../model/observed-check.js'
 
-/** Why a check is suspect. `renamed` is a TTL check that has taken the place of one with another ID. */
-const reasons = ['added', 'edited', 'renamed', 'revision'] as const
+/**
+ * Why a check is suspect. `renamed` is a TTL check that has taken the place of one with another ID. `passed` and
+ * `warned` are the results of a check when a revision arrived.
+ */
+const reasons = ['added', 'edited', 'renamed', 'passed', 'warned'] as const
 
 export interface Suspicion {
   readonly reason: (typeof reasons)[number]
@@ -18,6 +21,7 @@ interface Entry {
   readonly suspicion: Suspicion | undefined
   /** Monotonic; -Infinity if the check has never passed, or has failed since before the start. */
   readonly failingSince: number | undefined
+  readonly warningSince?: number | undefined
 }
 
 /**
@@ -46,9 +50,11 @@ export class Suspects {
     return this.#entries.get(key)?.suspicion
   }
 
-  /** Whether a check that used to pass has begun to fail after a monotonic time. */
+  /** Whether a check that used to pass has begun to fail or warn after a monotonic time. */
   hasFailureAfter(at: number): boolean {
-    return [...this.#entries.values()].some(({ failingSince = -Infinity }) => failingSince > at)
+    return [...this.#entries.values()].some(
+      ({ failingSince, warningSince }) => (failingSince ?? warningSince ?? -Infinity) > at,
+    )
   }
 
   /**
@@ -78,8 +84,8 @@ export class Suspects {
       const entry = this.#entries.get(key)
       if (entry === undefined || (kind !== 'polled' && kind !== 'tag')) continue
       const hasPassed = (entry.failingSince ?? Infinity) >= startedAt
-      if (hasPassed || entry.suspicion !== undefined)
-        this.#set(key, { ...entry, suspicion: { reason: entry.suspicion?.reason ?? 'revision', since: now } })
+      const reason = entry.suspicion?.reason ?? ((entry.warningSince ?? Infinity) >= startedAt ? 'passed' : 'warned')
+      if (hasPassed || entry.suspicion !== undefined) this.#set(key, { ...entry, suspicion: { reason, since: now } })
     }
   }
 
@@ -125,26 +131,35 @@ function withRename(entry: Entry, lostTtls: ReadonlySet<string>): Entry {
 function withRuns(entry: Entry, { runs }: ObservedCheck): Entry {
   if (runs.latestAt === -Infinity) return entry
   const hasSucceededSince = (at: number): boolean => runs.succeededAt > -Infinity && runs.succeededAt >= at
-  const suspicion = entry.suspicion && hasSucceededSince(entry.suspicion.since) ? undefined : entry.suspicion
+  // A broken script often exits with 1. That warning leaves the instance in DNS, but not in load balancers.
+  const hasDegraded = entry.suspicion?.reason === 'passed' && runs.warningSince !== undefined
+  const isCleared = entry.suspicion !== undefined && hasSucceededSince(entry.suspicion.since) && !hasDegraded
   // After an edit or a restart, a check has new runs, but the same failure goes on.
   const isSameFailure = entry.failingSince !== undefined && !hasSucceededSince(entry.failingSince)
   const failingSince = runs.failingSince !== undefined && isSameFailure ? entry.failingSince : runs.failingSince
-  return suspicion === entry.suspicion && failingSince === entry.failingSince
-    ? entry
-    : { ...entry, suspicion, failingSince }
+  const warningSince = runs.warningSince === undefined ? undefined : (entry.warningSince ?? runs.warningSince)
+  if (!isCleared && failingSince === entry.failingSince && warningSince === entry.warningSince) return entry
+  return { ...entry, suspicion: isCleared ? undefined : entry.suspicion, failingSince, warningSince }
 }
 
-const encode = ({ version, ttlOwner, suspicion, failingSince }: Entry): string =>
-  JSON.stringify({ version, ttlOwner, reason: suspicion?.reason, isFailing: failingSince !== undefined })
+const encode = ({ version, ttlOwner, suspicion, failingSince, warningSince }: Entry): string =>
+  JSON.stringify({
+    version,
+    ttlOwner,
+    reason: suspicion?.reason,
+    isFailing: failingSince !== undefined,
+    isWarning: warningSince !== undefined,
+  })
 
 /** A record that cannot be read makes its check count as edited. */
 function decode(text: string): Entry {
-  const { version, ttlOwner, reason, isFailing } = fieldsOf(tryParseJson(text))
+  const { version, ttlOwner, reason, isFailing, isWarning } = fieldsOf(tryParseJson(text))
   return {
     version: typeof version === 'string' ? version : 'unreadable',
     ttlOwner: typeof ttlOwner === 'string' ? ttlOwner : undefined,
     suspicion:
       reason === undefined ? undefined : { reason: reasons.find(one => one === reason) ?? 'edited', since: -Infinity },
     failingSince: isFailing === true ? -Infinity : undefined,
+    warningSince: isWarning === true ? -Infinity : undefined,
   }
 }

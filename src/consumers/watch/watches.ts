@@ -145,5 +145,5 @@ async function handle(
       output: error instanceof MusterError ? error.hint : undefined,
     })
   }
-  state.runs.add(startedAt, state.error === undefined)
+  state.runs.add(startedAt, state.error === undefined ? 'passing' : 'critical')
 }

@@ -31,13 +31,14 @@ function machine(kind: ObservedCheck['kind'], configPaths: string[] = []) {
   let verification: Verification | undefined
   const current = () => (verification ??= open())
   const run = (hasSucceeded: boolean, startedAt = state.time) => {
-    state.runs.add(startedAt, hasSucceeded)
+    state.runs.add(startedAt, hasSucceeded ? 'passing' : 'critical')
     state.isCritical = !hasSucceeded
   }
   const words: Record<string, () => unknown> = {
     'pass': () => run(true),
     'fail': () => run(false),
     'slow-pass': () => run(true, state.time - 15),
+    'warn': () => state.runs.add(state.time, 'warning'),
     'expire': () => (state.isCritical = true),
     'edit': () => Object.assign(state, { version: state.version + 1, runs: new RunRecord() }),
     'renumber': () => Object.assign(state, { id: 'c:1', runs: kind === 'ttl' ? new RunRecord() : state.runs }),
@@ -74,6 +75,13 @@ const table = [
   ['polled', 'pass revision fail revision fail', 'holds failed'],
   ['polled', 'pass revision fail restart fail revision fail', 'holds failed'],
   ['polled', 'pass revision fail revision pass', ''],
+  ['polled', 'pass revision warn', 'holds warning'],
+  ['polled', 'pass revision warn restart revision warn', 'holds warning'],
+  ['polled', 'pass revision warn revision pass', ''],
+  ['polled', 'pass warn restart revision warn', ''],
+  ['polled', 'pass warn revision fail', 'holds failed'],
+  ['polled', 'pass edit revision warn', ''],
+  ['polled', 'pass edit warn revision warn', ''],
   ['polled', 'pass restart revision fail', 'holds failed'],
   ['polled', 'pass arrive fail revision fail', 'holds failed'],
   ['polled', 'pass arrive pass apply', 'holds not-run'],
@@ -144,10 +152,10 @@ t.test('a failure between the copy of a script and of REVISION is blamed on the 
       persistence: noPersistence(),
       clock: { monotonic: Date.now, now: Date.now },
     } as never)
-    runs.add(Date.now(), true)
+    runs.add(Date.now(), 'passing')
     verification.result()
     const copy = () => fs.writeFileSync(path.join(directory, 'scripts/db.sh'), 'exit 2')
-    const fail = () => runs.add(Date.now(), false)
+    const fail = () => runs.add(Date.now(), 'critical')
     for (const step of isCopiedFirst ? [copy, fail] : [fail, copy]) await tick().then(step)
     verification.revisionArrived()
     t.equal(verification.result()?.own?.suspects.length, Number(isCopiedFirst))

@@ -89,7 +89,7 @@ export class AliasChecks {
       const state = this.#source.statusOf(check.target, id)
       if (state === 'unknown') continue
       const result = aliasResult(id, check.target, state, check.definition.outputMaxSize)
-      check.runs.add(this.#clock.monotonic(), result.status !== 'critical')
+      check.runs.add(this.#clock.monotonic(), result.status)
       if (check.last?.status === result.status && check.last.output === result.output) continue
       check.last = result
       this.#report(check.definition, result)

@@ -77,7 +77,7 @@ export class TtlChecks {
     }
     check.lastOutput = firstBytes(output, check.definition.outputMaxSize)
     this.#schedule.set(check, this.#clock.monotonic() + check.ttl)
-    check.runs.add(this.#clock.monotonic(), status !== 'critical')
+    check.runs.add(this.#clock.monotonic(), status)
     this.#report(check.definition, { status, output: check.lastOutput })
   }
 
