@@ -31,7 +31,11 @@ export async function withDrainLock<Result>(
     const acquire = () => kvWrite(client, 'PUT', drainLockKey, { acquire: session.id }, undefined, responseDeadline())
     for (let delay = retryMs.first; !(await acquire()); delay = Math.min(2 * delay, retryMs.max)) {
       if (commandClock.monotonic() >= deadline)
-        throw new MusterError('CLI_ANSWER', `another drain holds the lock ${drainLockKey}`, { status: 503 })
+        throw new MusterError(
+          'CLI_ANSWER',
+          `another drain holds the lock ${drainLockKey}; after a killed drain, it is free within 20 seconds`,
+          { status: 503 },
+        )
       await pause(commandClock, delay * (0.5 + Math.random()))
     }
     return await work(() => session.renew(responseDeadline()))

@@ -29,9 +29,10 @@ export async function localInstances({ client, serviceId }: Target) {
   const { body, hidden } = await getList<Record<string, LocalInstance>>(client, '/v1/agent/services')
   const instances = Object.values(body).filter(({ ID }) => (serviceId ?? ID) === ID)
   if (serviceId === undefined) return { instances, isPartial: hidden !== undefined }
-  if (instances.length === 0 && hidden === undefined)
+  const named = Object.values(body).find(({ Service }) => Service === serviceId)
+  if (instances.length === 0 && (hidden === undefined || named !== undefined))
     throw new MusterError('CLI_UNKNOWN_SERVICE', `the agent has no service with the ID ${JSON.stringify(serviceId)}`, {
-      hint: '"muster services" lists the IDs',
+      hint: `"muster services" lists the IDs${named === undefined ? '' : `; one of that name is ${JSON.stringify(named.ID)}`}`,
     })
   return { instances, isPartial: instances.length === 0 }
 }
