@@ -31,5 +31,8 @@ function isUndisturbed(check: RunningCheck, previous: RunningCheck, before: Snap
   const isAlone = ({ checks }: Snapshot) =>
     [...checks.values()].filter(({ probe }) => probe === check.probe).length === 1
   const isSame = describe(previous) === describe(check) && previous.container === check.container
+  // The failures of a script are ignored while its check waits for its removal.
+  const file = now.declared.checks.get(check.id)?.file ?? ''
+  if (check.probe.startsWith('script') && now.waiting.includes(file)) return false
   return isPolled(check) && isSame && now.start === undefined && isAlone(before) && isAlone(now)
 }
