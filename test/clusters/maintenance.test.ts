@@ -16,7 +16,7 @@ import {
 
 const headers = { 'x-consul-token': secured.acl.tokens.agent }
 
-void t.test('drains keep their minimum, and maintenance ends only for a healthy instance', async t => {
+void t.test('drains never go below their minimum, and maintenance ends only for a healthy instance', async t => {
   const { cluster, server } = await startFirstServer(t)
   const token = await createJoinToken(server)
   const client = await addMachine(cluster, 'c1', { token, settings: { enable_local_script_checks: true } })

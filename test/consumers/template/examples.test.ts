@@ -96,10 +96,12 @@ t.test('serveCritical rejects other settings and other lists', async t => {
   const rig = new Rig(t)
   rig.declare({
     setting: { contents: '{{ service "web" "any" | serveCritical 50 }}' },
+    passing: { contents: '{{ service "web" | serveCritical true }}' },
     list: { contents: '{{ split "," "a" | serveCritical true }}' },
   })
   const errorOf = async (name: string) =>
     (await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text
+  t.match(await errorOf('passing'), 'the list has no critical instances')
   t.match(await errorOf('setting'), 'expected true, false or a percentage')
   t.match(await errorOf('list'), 'expected instances')
 })

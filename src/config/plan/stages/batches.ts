@@ -35,8 +35,8 @@ interface Wait {
 
 /**
  * Orders the hosts so that one that gains a service precedes one that loses it, wherever that is possible. Hosts
- * whose declared data changes share a stage, so they come as late as they can if they have other changes. Otherwise they
- * come first, since the data may be the fix for a template on another host. Other ties are alphabetical, so that
+ * whose declared data changes share a stage, so they come as late as they can if they have other changes. Otherwise
+ * they come first, since the data may be the fix for a template on another host. Other ties are alphabetical, so that
  * the fix for a failed deployment reaches the same host first.
  */
 export function orderedBatches(hosts: readonly HostChanges[]): readonly Batch[] {

@@ -5,6 +5,7 @@ import { stringField, stringList } from '../queries/catalog-values.js'
 import {
   datacentersQuery,
   instanceList,
+  withoutCritical,
   instancesQuery,
   leaderQuery,
   nodeNameQuery,
@@ -47,13 +48,15 @@ function service(call: RenderCall, [argument = '', ...more]: readonly string[]):
   call.budget.spend(all.length)
   const acceptedStates = states.length === 0 ? ['passing'] : states
   const { tag } = parts
-  return instanceList(
+  const list = instanceList(
     all.filter(
       instance =>
         (acceptedStates.includes('any') || acceptedStates.includes(stringField(instance, 'Status')))
         && (tag === undefined || tagsOf(instance).some(one => sameName(one, tag))),
     ),
   )
+  if (!acceptedStates.includes('any') && !acceptedStates.includes('critical')) withoutCritical.add(list)
+  return list
 }
 
 export function tagsOf({ fields }: Struct): readonly string[] {

@@ -18,7 +18,7 @@ import {
   type ServeCritical,
 } from '../../../model/catalog/serve-critical.js'
 import { stringField } from '../queries/catalog-values.js'
-import { instanceList } from '../queries/catalog.js'
+import { instanceList, withoutCritical } from '../queries/catalog.js'
 import type { RenderCall } from './context.js'
 
 const aSetting: Parameter<ServeCritical> = value =>
@@ -47,7 +47,9 @@ const withPriority = ({ type, fields, traits }: Struct, priority: number): Struc
   new Struct(type, fields, { ...traits, methods: { ...traits.methods, Priority: fixed([], () => int(priority)) } })
 
 /** Selects instances as `dns_config.serve_critical` does. */
-export const serveCritical = fixed([aSetting, aList], (call: RenderCall, setting, { items }) => {
+export const serveCritical = fixed([aSetting, aList], (call: RenderCall, setting, list) => {
+  if (withoutCritical.has(list)) fail('the list has no critical instances', 'pass the result of service "NAME" "any"')
+  const { items } = list
   call.budget.spend(10 * items.length)
   const candidates = items
     .map(anInstance)

@@ -29,6 +29,9 @@ const allServices: DataRead = { resource: 'service' }
 
 export const instanceList = (instances: readonly Struct[]): List => new List(instances, '[]*dependency.HealthService')
 
+/** The lists from which the critical instances were removed, so that `serveCritical` could never add one. */
+export const withoutCritical = new WeakSet<List>()
+
 /** Reads all instances. The caller selects by tag and status, so that all uses of a service share one request. */
 export const instancesQuery = (
   argument: string,
@@ -63,7 +66,9 @@ export function preparedQuery(argument: string): TemplateQuery<List | undefined>
       if (body === '') return undefined
       // The server shuffles the instances, which would rewrite the file after every request.
       const instances = objectsOf(fieldsOf(parseBody(body)).Nodes).map(instanceValue)
-      return instanceList(parts.near === undefined ? sortBy(instances, 'Node', 'ID') : instances)
+      const list = instanceList(parts.near === undefined ? sortBy(instances, 'Node', 'ID') : instances)
+      withoutCritical.add(list)
+      return list
     },
   }
 }
