@@ -23,7 +23,8 @@ const otherKeys = words(`
   docker_container_id dogstatsd_tags encrypt expires filter function_denylist group header headers id ignore_check_ids
   kill_signal left_delimiter master meta method mode name near node_id node_identities node_meta node_name notes
   os_service password perms policies primary_datacenter regexp region reload_signal replication response_headers
-  right_delimiter roles rules selector service service_id service_identities service_meta services status tag tags
+  right_delimiter roles rules selector serve_critical service service_id service_identities service_meta services
+  status tag tags
   templated_policies tls_cipher_suites tls_ecdh_curves tls_min_version token ttl user value version wait whitelist zone
 `)
 
