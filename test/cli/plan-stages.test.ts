@@ -86,6 +86,15 @@ const cases: readonly Case[] = [
     'a|b|c d',
   ],
   edit(
+    'a watch of nodes does not wait for declared data',
+    {},
+    {
+      a: { ...service('web'), watches: [{ type: 'nodes', args: ['true'] }] },
+      d: { ...service('web'), kv: [{ key: 'k', value: 'v' }] },
+    },
+    'a|b c d',
+  ),
+  edit(
     'the target of a new alias comes first',
     {},
     { a: service('proxy', { check: { alias_node: 'c', alias_service: 'db' } }), c: service('db') },

@@ -46,7 +46,8 @@ export function definitionsOf({ load: { declared, contents } }: ConfigVersion): 
     }),
     ...watches.map(watch => {
       const { args, handler, handler_type: type } = watch.written
-      return { ...defined(watchName(watch), [args, handler], type !== 'http'), reads: [declaredData] }
+      const reads = (watch.written.key ?? watch.written.prefix) === undefined ? [] : [declaredData]
+      return { ...defined(watchName(watch), [args, handler], type !== 'http'), reads }
     }),
     ...[...objects.values()].flatMap(({ definition }) =>
       definition.kind === 'node' ? ofChecks(declaredData, definition.checks) : [],
