@@ -112,7 +112,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
     const previous = await head()
     const next = await commit('sed -i s/22/23/ common/ssh.json5')
     const missed = new RegExp(
-      `The copy to client2 failed.*2 of 3 agents run ${next}\n +client2 +runs ${previous}\n`,
+      `The copy to client2 failed.*1 of 2 agents run ${next}\n +client2 +runs ${previous}\n`,
       's',
     )
     await second.get('systemctl stop ssh')
