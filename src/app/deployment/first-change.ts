@@ -1,6 +1,6 @@
-import fs from 'node:fs'
 import path from 'node:path'
 import { tryStat } from '../../lib/fs/file-signature.js'
+import { namesIn } from '../../lib/fs/names-in.js'
 
 /** Scripts may be in a subdirectory, but a tree of keys must not stall the agent. */
 const limits = { depth: 2, files: 10_000 }
@@ -18,12 +18,4 @@ export function firstChangeAfter(roots: readonly string[], after: number): numbe
       queue.push({ file: path.join(file, name), depth: depth + 1 })
   }
   return first
-}
-
-function namesIn(directory: string): readonly string[] {
-  try {
-    return fs.readdirSync(directory)
-  } catch {
-    return []
-  }
 }

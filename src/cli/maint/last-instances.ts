@@ -1,8 +1,9 @@
-import PQueue from 'p-queue'
+import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import { getList, whyHidden } from '../api/hidden-results.js'
+import type { DnsVerdict } from '../explain/verdict.js'
 import { isDrained, isHealthy, type HealthRow } from './minimum.js'
 import { localInstances, type Target } from './target.js'
 
@@ -16,11 +17,6 @@ interface CheckRow {
   readonly Status: string
 }
 
-interface DnsVerdict {
-  readonly Cause: string
-  readonly Instances: readonly { readonly Node: string; readonly ID: string; readonly LastResort?: boolean }[]
-}
-
 /** Returns the services that have no healthy instance besides the drained ones. It omits those it cannot read. */
 export async function emptiedServices(target: Target): Promise<readonly string[]> {
   const signal = AbortSignal.timeout(timeoutMs)
@@ -28,9 +24,9 @@ export async function emptiedServices(target: Target): Promise<readonly string[]
     if (!(error instanceof MusterError)) throw error
   }
   const names = (await healthyServices(target).catch(unlessFailed)) ?? []
-  const read = (name: string) => async () =>
+  const read = async (name: string) =>
     signal.aborted ? undefined : hasOthers(target, name, signal).catch(unlessFailed)
-  const results = await new PQueue({ concurrency: parallelReads }).addAll(names.map(read))
+  const results = await mapConcurrently(names, parallelReads, read)
   return names.filter((_, index) => results[index] === false)
 }
 

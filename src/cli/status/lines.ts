@@ -86,7 +86,7 @@ const lastingCodes = [
   'acl-unapplied',
 ]
 
-/** One line for each obstacle that somebody has to fix. */
+/** One line for each obstacle that needs a fix. */
 export function lastingObstacles({ Unmet, Problems, Agents }: FleetStatus): readonly string[] {
   const hasUnmetWatch = Unmet.some(({ Code }) => Code === 'watch')
   const problems = Problems.filter(

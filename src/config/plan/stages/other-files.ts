@@ -1,7 +1,7 @@
 // Compares the files that a host receives but does not load as configuration, such as scripts.
-import fs from 'node:fs'
 import path from 'node:path'
 import { tryStat } from '../../../lib/fs/file-signature.js'
+import { namesIn } from '../../../lib/fs/names-in.js'
 import { canonicalPath } from '../../../lib/fs/paths.js'
 import { isConfigFile } from '../../read/listing.js'
 import { revisionFileName } from '../../read/revision-file.js'
@@ -51,14 +51,5 @@ function* walk(directory: string, hosts: string, ancestors: readonly string[]): 
     const isReadByAgent = ancestors.length === 0 && (isConfigFile(name) || name === revisionFileName)
     if (stats?.isDirectory() === true) yield* walk(file, hosts, [...ancestors, real])
     else if (!isReadByAgent) yield [file, `${fileDigest(file)} ${(stats?.mode ?? 0) & executableBit}`]
-  }
-}
-
-/** A shared path may be a file. */
-function namesIn(directory: string): readonly string[] {
-  try {
-    return fs.readdirSync(directory)
-  } catch {
-    return []
   }
 }
