@@ -5,6 +5,12 @@ import type { AbortSignalLike } from './light-signal.js'
 export type Interruption = 'timeout' | 'aborted'
 
 /**
+ * A timeout passes in this many steps, and a step that fires late counts only once. A process that is stalled or short
+ * of CPU thus gets enough turns of its event loop to connect and read, and does not blame the other side.
+ */
+const steps = 10
+
+/**
  * Runs `start` and waits until it calls `done`, `timeout` ms pass, or `signal` aborts. Later calls to `done` are
  * ignored. `start` returns a cleanup function, which is called exactly once in every case.
  */
@@ -19,7 +25,7 @@ export function withDeadline<T>(
     const finish = (value: T | Interruption): void => {
       if (finished) return
       finished = true
-      clearTimeout(timer)
+      clearInterval(timer)
       signal.removeEventListener('abort', onAbort)
       release?.()
       resolve(value)
@@ -27,9 +33,11 @@ export function withDeadline<T>(
     const onAbort = (): void => {
       finish('aborted')
     }
-    const timer = setTimeout(() => {
-      finish('timeout')
-    }, timerDelay(timeout))
+    let remainingSteps = steps
+    const onStep = (): void => {
+      if (--remainingSteps === 0) finish('timeout')
+    }
+    const timer = setInterval(onStep, timerDelay(Math.ceil(timeout / steps)))
     signal.addEventListener('abort', onAbort)
     if (signal.aborted) {
       finish('aborted')

@@ -43,3 +43,19 @@ void t.test('a timeout beyond the 24.8 days that a Node.js timer supports does n
   })
   t.equal(outcome, 'finished')
 })
+
+void t.test('withDeadline does not count the time for which this process was stalled', async t => {
+  const stall = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60)
+  const outcome = await withDeadline<string>(new LightSignal(), 50, done => {
+    // Like a request, this needs several turns of the event loop.
+    const work = (turns: number): void => {
+      stall()
+      if (turns === 0) done('finished')
+      else setImmediate(work, turns - 1)
+    }
+    setImmediate(work, 5)
+    return () => undefined
+  })
+  t.equal(outcome, 'finished')
+  t.equal(await withDeadline(new LightSignal(), 50, () => () => undefined), 'timeout')
+})
