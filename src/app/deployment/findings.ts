@@ -32,13 +32,19 @@ export function findingsOf(
   suspicionOf: (key: string) => Suspicion | undefined,
 ): Findings {
   const distinct = new Map<string, Finding>()
+  const counts = new Map<FindingState, number>()
   for (const check of checks) {
     const state = stateOf(check, suspicionOf(check.key))
     if (state === undefined) continue
+    const count = counts.get(state) ?? 0
+    // One more than fits is enough to know that the list is cut.
+    if (count > maxDeploymentEntries) continue
     const { id, service, node = '' } = check
     const kind = check.kind === 'tag' || check.kind === 'watch' ? check.kind : 'check'
     const group = [state, kind, node, service, state === 'tag-lost' ? id : ''].join('\0')
-    if (!distinct.has(group)) distinct.set(group, { state, kind, id, service, node })
+    if (distinct.has(group)) continue
+    distinct.set(group, { state, kind, id, service, node })
+    counts.set(state, count + 1)
   }
   const all = [...distinct.values()]
   const isUnverified = ({ state }: Finding): boolean => unverifiedStates.includes(state)
