@@ -35,6 +35,8 @@ export const kvKey = (key: string): string => `kv/${key}`
 export const lockKey = (key: string): string => `lock/${key}`
 /** Exists while a KV entry is in its lock delay. */
 export const lockDelayKey = (key: string): string => `lock-delay/${key}`
+/** No KV entry has this name, so its lock delay stands for a delay of all locks. */
+export const allLocks = ''
 export const sessionKey = (id: string): string => `session/${escape(id)}`
 /**
  * Indexes a session under its node. Each session has its own key, so sessions can be created on one node concurrently.

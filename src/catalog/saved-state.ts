@@ -53,6 +53,8 @@ export interface AclScope {
   readonly datacenter: string
   readonly isSecondary: boolean
   readonly isFromConsul?: boolean
+  /** The accessor of the token that runs the restore. */
+  readonly caller?: string | undefined
 }
 
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))

@@ -121,6 +121,8 @@ export interface Endpoint {
   readonly accepts: AcceptedRequests
   /** With `own-node`: `?node=` names an external node instead, and only such requests are forwarded, to the leader. */
   readonly servesExternalNodes?: true
+  /** A client agent rejects it while programs may still hold the locks of the cluster that it has left. */
+  readonly createsSession?: true
   /** Returns the datacenter named in a body, if any. Never throws; the handler reports invalid bodies. */
   readonly datacenterOf?: (body: Buffer) => string
   /** The handler streams the body itself, because it may be too large for memory. */

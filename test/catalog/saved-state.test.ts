@@ -148,6 +148,7 @@ void t.test('a snapshot can be restored into the same catalog and into an empty 
     ),
   )
   t.ok(session)
+  await catalog.execute(initializeClusterId('5b1f6a52-0c0e-4c55-9d0a-3f7f6c1d2e4b'))
   const saved = await catalog.save()
   const shown = (of: Catalog): unknown => [
     [...of.kv.below('')].map(({ key, value }) => [key, value.toString()]),

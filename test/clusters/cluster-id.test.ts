@@ -70,7 +70,10 @@ t.test('after its server is wiped, a client agent rejoins, and retains its DNS d
   await until('the agent has rejoined', async () => (await server.get<unknown[]>('/v1/agent/members')).length === 2)
   const movedAt = performance.now()
   t.ok((await problemsOf(client)).includes('cluster-changed'))
+  const createSession = async () => (await client.api('/v1/session/create', { method: 'PUT' })).status
+  t.equal(await createSession(), 503, 'a program may still hold a lock of the lost cluster')
   await until('the data changes', async () => (await seen()) !== '1 1', 60_000)
+  t.equal(await createSession(), 200)
   t.ok(performance.now() - movedAt >= 30_000)
   await until('the new data applies', async () => (await seen()) === '0 0')
 })

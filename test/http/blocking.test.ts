@@ -91,6 +91,8 @@ void t.test('a blocking query returns at once for an outdated index, and otherwi
     const reply = await served.get(`/v1/catalog/service/web?${query}`)
     t.strictSame([reply.body, indexOf(reply)], [first.body, index], `${query} returns at once`)
   }
+  const moved = await served.get(`/v1/catalog/service/web?index=${index}&muster-waited=300000`)
+  t.equal(indexOf(moved), index, 'a query that has waited on another server gets only the rest of the default wait')
   for (const ahead of [index, 99999999, '18446744073709551615']) {
     const before = performance.now()
     const reply = await served.get(`/v1/catalog/service/web?index=${ahead}&wait=40ms`)

@@ -77,6 +77,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     forward: {
       servers: upstreamRoute(rpc.client, pool.selector, clock),
       rpcLimiter,
+      clusterChange: pool.clusterChange,
       views,
       owner: async node => {
         await membership.cache.follow()

@@ -16,7 +16,7 @@ import { releaseLock } from './kv/kv-lock.js'
 import { removeSessionQueries } from './queries/query-removal.js'
 
 /** Upper limit on the lock delay, regardless of what the session requested. */
-const maxLockDelay = milliseconds(60_000)
+export const maxLockDelay = milliseconds(60_000)
 
 /** Releases or deletes the keys that a session holds, and blocks their acquisition for its lock delay. */
 function releaseSessionLocks(draft: KeyDraft, { id, behavior, lockDelay }: Session): void {

@@ -49,7 +49,7 @@ export function haveSameAcls(saved: Entries, live: Entries): boolean {
 
 /** Merges the credentials that a restore retains into `saved`. Returns notes for the operator. */
 export function retainCredentials(saved: Entries, live: Entries, situation: Situation): readonly string[] {
-  const { datacenter, isSecondary, isOwn, isRebuilt } = situation
+  const { datacenter, isSecondary, isOwn, isRebuilt, caller } = situation
   const members = live.rows('member', decodeMember)
   const memberNames = new Set(members.map(({ info }) => info.name.toLowerCase()))
   const liveTokens = live.rows('acl-token', decodeToken)
@@ -76,7 +76,8 @@ export function retainCredentials(saved: Entries, live: Entries, situation: Situ
     || (token.login === undefined
       && token.nodeIdentities.some(one => one.datacenter === datacenter && memberNames.has(one.node.toLowerCase())))
   const isOperatorToken = operatorTokenTest(saved, live, members)
-  const tokens = liveTokens.filter(token => isAgentToken(token) || isOperatorToken(token))
+  const isCaller = ({ accessor }: Token): boolean => isOwn && accessor === caller && accessor !== anonymousAccessor
+  const tokens = liveTokens.filter(token => isAgentToken(token) || isOperatorToken(token) || isCaller(token))
   // The local tokens of machines in secondary datacenters link to this policy.
   const shared = isRebuilt ? [] : live.rows('acl-policy', decodePolicy).filter(({ name }) => name === filesPolicy.Name)
   const notes = copyAclObjects(saved, live, { tokens, policies: shared.map(({ id }) => id), prefersSaved: isRebuilt })

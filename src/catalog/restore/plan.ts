@@ -1,3 +1,5 @@
+import { sameName } from '../../lib/text/same-name.js'
+import type { Duration } from '../../lib/time/duration.js'
 import { maxAbsenceMs, serfHealthCheckId } from '../../model/catalog/health.js'
 import { revision, type Revision, type StoreEntry, type Transaction } from '../../store/index.js'
 import type { CatalogReads } from '../api.js'
@@ -17,7 +19,7 @@ import type { Node } from '../types.js'
 import { checksOf, type Session } from '../sessions/types.js'
 import { haveSameAcls, retainCredentials } from './credentials.js'
 import { Entries } from './entries.js'
-import { retainLocks } from './locks.js'
+import { delayForUnknownHolders, retainLocks } from './locks.js'
 
 /*
  * A snapshot has nodes, but no members. After a total loss, their agents are probably running and get time to return.
@@ -36,6 +38,8 @@ export interface RestorePlan {
   readonly skipTo: Revision | undefined
   /** The nodes to remove after the steps, with their sessions. Their services are never written. */
   readonly dead: readonly Node[]
+  /** Set if programs may hold locks that this cluster does not know of. No lock is given away for this long. */
+  readonly lockDelay: Duration | undefined
   /** For the operator. */
   readonly notes: readonly string[]
 }
@@ -76,17 +80,26 @@ export function planRestore(
 
   retainEntriesOfMembers(saved, present, node => memberId(node) !== undefined)
   const live = Entries.of(present)
-  retainLocks(saved, live)
   // A single server without a configured role has no cluster ID, and neither have the snapshots of early releases.
   const isOwnWithoutId = savedId === undefined && acls?.isFromConsul !== true && haveSameAcls(saved, live)
   const origin = isOwnWithoutId ? { isOwn: true, isRebuilt: false } : { isOwn, isRebuilt }
+  const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
+  const knowsHolders =
+    !isOtherStore && (savedId === undefined ? isSavedByMember(state, snapshot) : isOwn && !isRecovery)
+  retainLocks(saved, live, knowsHolders)
+  const lockDelay = knowsHolders ? undefined : delayForUnknownHolders(saved)
   const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, ...origin, now })
 
   const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
-  const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
   const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
-  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead, notes }
+  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead, lockDelay, notes }
 }
+
+/** Recognizes this cluster's own snapshot without a cluster ID: one of its servers is still a member. */
+const isSavedByMember = ({ members }: Reads, snapshot: readonly SavedEntry[]): boolean =>
+  snapshot
+    .flatMap(entry => readEntry(entry, 'node', decodeNode) ?? [])
+    .some(({ node, id }) => members.named(node).some(({ info }) => info.server && sameName(info.id, id)))
 
 /**
  * Replaces the saved nodes, services and checks of the members with the present ones. Their agents own these entries,

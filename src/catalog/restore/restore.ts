@@ -1,11 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
+import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import type { Revision, Store, Transaction } from '../../store/index.js'
 import type { CatalogReads, CatalogWrites } from '../api.js'
 import { removeNode } from '../commands/remove-node.js'
 import { destroySession } from '../commands/session.js'
 import { sessionKey, tableOf } from '../keys.js'
 import type { Session } from '../sessions/types.js'
-import { withoutChangedLocks } from './locks.js'
+import { delayAllLocks, withoutChangedLocks } from './locks.js'
 import { outdatedSessions, planRestore, type RestoreInput } from './plan.js'
 
 interface RestoreDeps {
@@ -27,8 +28,9 @@ export async function restoreSnapshot(deps: RestoreDeps, input: RestoreInput, no
   await endSessions(deps, dropped, 'it is not in the restored snapshot')
 
   const { entries, revision } = await store.load()
-  const { steps, dead, skipTo, notes } = planRestore(catalog, entries, input, now)
+  const { steps, dead, skipTo, lockDelay, notes } = planRestore(catalog, entries, input, now)
   if (skipTo !== undefined) store.skipTo?.(skipTo)
+  if (lockDelay !== undefined) await catalog.execute(delayAllLocks(lockDelay))
   for (const step of steps) await commitStep(deps, step, revision)
 
   const cause = { reason: 'it is in the restored snapshot, but is no longer a member' }
@@ -36,8 +38,14 @@ export async function restoreSnapshot(deps: RestoreDeps, input: RestoreInput, no
     if (catalog.members.named(node).every(({ state }) => state === 'left'))
       await catalog.execute(removeNode(node, id), cause)
   await endSessions(deps, outdatedSessions(catalog), 'it is in the restored snapshot, but its check no longer passes')
-  return notes
+  if (lockDelay === undefined) return notes
+  // Again, so that the delay is newer than the locks that the steps have written.
+  await catalog.execute(delayAllLocks(lockDelay))
+  return [...notes, lockDelayNote(lockDelay)]
 }
+
+const lockDelayNote = (delay: Duration): string =>
+  `no lock can be acquired for ${formatDuration(delay)}, so that the programs that held one in the snapshot's cluster can stop`
 
 async function endSessions({ catalog }: RestoreDeps, sessions: readonly Session[], reason: string): Promise<void> {
   for (let at = 0; at < sessions.length; at += concurrentSessions)

@@ -102,6 +102,7 @@ export class Overlay implements DraftReads {
   }
 
   readonly lockDelays: DraftReads['lockDelays'] = {
+    get: key => this.#base.lockDelays.get(key),
     has: key =>
       layered(this.#marks, lockDelayKey(key), () => (this.#base.lockDelays.has(key) ? true : undefined)) === true,
   }

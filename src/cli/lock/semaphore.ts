@@ -43,9 +43,9 @@ export class Semaphore implements DistributedLock {
   }
 
   async acquire(signal: AbortSignal): Promise<boolean> {
-    const ownKey = this.#contenderKey(this.#session)
-    if (!(await this.#acquireKey(ownKey)))
-      throw new MusterError('LOCK_FAILED', `the key ${ownKey} could not be taken for the session`)
+    // After a restore, the servers may delay all locks.
+    while (!signal.aborted && !(await this.#acquireKey(this.#contenderKey(this.#session))))
+      await pause(commandClock, lockRetryMs, signal)
     let index = ''
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {

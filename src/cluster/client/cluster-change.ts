@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
+import { defaultLockDelay } from '../../model/catalog/lock-delay.js'
 
 /**
  * The minimum time for which the previous cluster's data is used: a few seconds for this agent to connect, plus 30 s
@@ -15,6 +16,7 @@ export class ClusterChange {
   readonly #clock: Clock
   readonly #listeners: ((previousDataMs: number) => void)[] = []
   #left: string | undefined
+  #locksEndAt = -Infinity
   #last: { readonly id: string; readonly since: number; readonly until: number } | undefined
 
   constructor(clock: Clock) {
@@ -24,6 +26,11 @@ export class ClusterChange {
   /** Milliseconds until the data of the new cluster applies; 0 if it does. */
   get remainingMs(): number {
     return this.#last === undefined ? 0 : Math.max(0, this.#last.until - this.#clock.monotonic())
+  }
+
+  /** Milliseconds until the holders of the previous cluster's locks must have stopped; 0 if they have. */
+  get lockDelayMs(): number {
+    return Math.max(0, this.#locksEndAt - this.#clock.monotonic())
   }
 
   onStart(listener: (previousDataMs: number) => void): void {
@@ -38,6 +45,8 @@ export class ClusterChange {
    */
   start(id: string, leaseMs: number, from?: string): void {
     const previousDataMs = id === this.#left ? 0 : Math.max(minPreviousDataMs, 2 * leaseMs)
+    // A restored cluster delays its locks by itself.
+    this.#locksEndAt = id === this.#left ? -Infinity : this.#clock.monotonic() + defaultLockDelay
     this.#left = from
     this.#last = { id, since: this.#clock.now(), until: this.#clock.monotonic() + previousDataMs }
     for (const listener of this.#listeners) listener(previousDataMs)

@@ -9,7 +9,7 @@ import {
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Settings } from '../../config/index.js'
-import type { DecisionVerifier, NodeAgent } from '../../cluster/index.js'
+import type { ClusterChange, DecisionVerifier, NodeAgent } from '../../cluster/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
 import { withoutParameters, withParameter, type RequestQuery } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
@@ -45,6 +45,8 @@ export interface Forwarding {
   readonly servers?: RequestRoute
   /** Limits a client agent's requests to its servers. */
   readonly rpcLimiter?: FairLimiter
+  /** On a client agent. */
+  readonly clusterChange?: Pick<ClusterChange, 'lockDelayMs'>
   /** Lets a client agent serve some reads locally. */
   readonly views?: LocalViews
   /** Returns the servers of another datacenter, or undefined if it is unknown. */
@@ -93,7 +95,8 @@ const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No k
 
 /**
  * Returns where to forward a request, or undefined to serve it locally.
- * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent
+ * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent; 503 for
+ *   a new session just after a move to another cluster
  */
 export function destination(
   { endpoint, query, isForwarded, bodyDatacenter }: ForwardingInput,
@@ -105,9 +108,21 @@ export function destination(
   if (forwarding.servers !== undefined) {
     // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
     if (isForwarded) throw noServers()
+    if (endpoint.createsSession && isLocalDatacenter(requestedDatacenter(query), settings)) assertLocksEnded(forwarding)
     return { upstreams: forwarding.servers, unreachable: noServers }
   }
   return inDatacenter(requestedDatacenter(query) || bodyDatacenter, forwarding, settings)
+}
+
+/** New servers that replace lost ones do not know who holds a lock, and would give it away at once. */
+function assertLocksEnded({ clusterChange }: Forwarding): void {
+  const seconds = Math.ceil((clusterChange?.lockDelayMs ?? 0) / 1000)
+  if (seconds > 0)
+    throw new MusterError(
+      'CLUSTER_CHANGED',
+      'this agent has just moved to another cluster, and programs may still hold the locks of the previous one',
+      { status: 503, hint: `create the session in ${seconds} s` },
+    )
 }
 
 /** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */

@@ -1,6 +1,7 @@
 import type { SessionRequest } from '../../catalog/index.js'
 import { milliseconds, parseDuration, seconds, type Duration } from '../../lib/time/duration.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
+import { defaultLockDelay } from '../../model/catalog/lock-delay.js'
 import { decodeBody, list, listOrNull, openObject, string, type BodyReader } from './decode.js'
 import { decodeFailed } from './json-body.js'
 
@@ -50,7 +51,7 @@ export function readSessionCreation(body: Buffer, id: string, localNode: string)
     id,
     name: input.Name ?? '',
     node: input.Node ?? localNode,
-    lockDelay: input.LockDelay ?? seconds(15),
+    lockDelay: input.LockDelay ?? defaultLockDelay,
     behavior: input.Behavior ?? '',
     ttl: input.TTL ?? '',
     serviceChecks: (input.ServiceChecks ?? []).map(({ ID }) => ID ?? ''),

@@ -28,6 +28,7 @@ const writeRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/session/create',
     accepts: 'forwarded',
+    createsSession: true,
     PUT: {
       summary: 'Create a session',
       body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, all optional.',

@@ -125,22 +125,29 @@ class Restores {
       return readArchive(file(), { limit: stateLimit })
     })
     // The upload may have taken minutes.
-    await reauthorize()
+    const { token } = await reauthorize()
     const { entries, notes } =
       saved.writer === 'muster'
         ? { entries: saved.records, notes: [] }
         : await this.#entriesOf(saved.records, allowUnprotected)
     const { datacenter, acl } = settings()
-    const scope = { datacenter, isSecondary: isSecondary(settings()), isFromConsul: saved.writer !== 'muster' }
+    const scope = {
+      datacenter,
+      isSecondary: isSecondary(settings()),
+      isFromConsul: saved.writer !== 'muster',
+      caller: token?.accessor,
+    }
     const tokens = [...catalog.tokens.all()]
     const aclObjects = aclObjectsOf(catalog)
     // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
     changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
     const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
-    const renames = await catalog.restore(entries, savedAt, acl.enabled ? scope : undefined).catch((error: unknown) => {
-      changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
-      throw error
-    })
+    const catalogNotes = await catalog
+      .restore(entries, savedAt, acl.enabled ? scope : undefined)
+      .catch((error: unknown) => {
+        changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
+        throw error
+      })
     if (!scope.isSecondary)
       await catalog.execute(acl.enabled ? initializeAcls({ now: clock.now() }) : completeBuiltinPolicies, cause)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
@@ -152,7 +159,7 @@ class Restores {
       revision: catalog.revision,
     })
     for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
-    for (const note of renames) log.warn('the restore has renamed an ACL object', { note })
+    for (const note of catalogNotes) log.warn('warning about the restore', { note })
     const isUnenforced = !acl.enabled && [...catalog.tokens.all()].length > 0
     if (isUnenforced) log.warn(unenforcedNote)
     const savedId = clusterIdOf(entries)
@@ -163,7 +170,7 @@ class Restores {
       ...(lost.length === 0 ? [] : [lostTokensNote(lost)]),
       ...this.#reportReverted(revertedPermissions(aclObjects, aclObjectsOf(catalog))),
       ...(hasOtherId ? [otherClusterNote] : []),
-      ...renames,
+      ...catalogNotes,
       ...notes,
     ]
   }

@@ -13,6 +13,7 @@ import {
 } from '../../../src/acl/store/index.js'
 import { revivedTokenProblems } from '../../../src/app/problems/restore-problems.js'
 import { initializeClusterId, linksOf, managementPolicyId, type SavedEntry } from '../../../src/catalog/index.js'
+import type { AclScope } from '../../../src/catalog/saved-state.js'
 import { aclClaimKey, aclPolicyNameKey, aclRoleNameKey } from '../../../src/catalog/keys.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
@@ -59,7 +60,7 @@ async function openCluster(t: Test, initial = ids(), name = 's1') {
       t.equal(await tryEnroll(catalog, machine, token, { now: time }), 'new')
     },
     remove: ({ node, nodeId }: TestMachine) => run(catalog, revokeMachine({ node, ...dc1 }, nodeId, now)),
-    restore: async (entries: readonly SavedEntry[], scope = dc1) => {
+    restore: async (entries: readonly SavedEntry[], scope: AclScope = dc1) => {
       const notes = await catalog.restore(entries, undefined, scope)
       const claims = [
         ...catalog.tokens.all().flatMap(({ accessor, secret }) => [accessor, secret].map(aclClaimKey)),
@@ -118,6 +119,17 @@ void t.test('a member that never enrolled retains its current tokens, and other 
   await restore(snapshot)
   t.strictSame(valid(...retained), [true, true, true, true])
   t.strictSame(valid(...lost), [false, false, false])
+})
+
+void t.test("the token that runs a restore is retained, but only for the cluster's own snapshot", async t => {
+  const { catalog, save, restore, valid } = await openCluster(t)
+  const snapshot = await save()
+  const caller = await addToken(catalog, management)
+  const other = await addToken(catalog, management)
+  await restore(snapshot, { ...dc1, caller: caller.accessor })
+  t.strictSame(valid(caller, other), [true, false])
+  await restore(await (await openCluster(t)).save(), { ...dc1, caller: caller.accessor })
+  t.strictSame(valid(caller), [false])
 })
 
 void t.test('a retained token has the same permissions after a restore', async t => {
@@ -263,6 +275,6 @@ void t.test('a rebuilt server ends the tokens of the lost machine with its name,
   await lost.enroll(machine)
   const [saved, twin] = [await addPolicy(lost.catalog, 'files'), await addPolicy(rebuilt.catalog, 'files')]
   const { accessor } = await addToken(rebuilt.catalog, { binding, policies: [byId(twin)] })
-  t.strictSame(await rebuilt.restore(await lost.save()), [])
+  t.notMatch((await rebuilt.restore(await lost.save())).join(), 'is now named')
   t.strictSame([hasTokens(rebuilt.catalog, machine), rebuilt.catalog.tokens.get(accessor)?.policies], [false, [saved]])
 })

@@ -20,7 +20,7 @@ import { kvData, openCatalog, uuid } from '../samples.js'
 
 type Commands = readonly CatalogCommand<unknown>[]
 
-const session = (name: string, behavior = 'release', checks: readonly string[] = []) =>
+const session = (name: string, behavior = 'release', checks: readonly string[] = [], lockDelay = seconds(15)) =>
   createSession(
     {
       id: uuid(name),
@@ -28,7 +28,7 @@ const session = (name: string, behavior = 'release', checks: readonly string[] =
       node: 'n1',
       behavior,
       ttl: '',
-      lockDelay: seconds(15),
+      lockDelay,
       nodeChecks: [],
       serviceChecks: [],
       checks,
@@ -47,7 +47,12 @@ async function restored(t: Test, before: Commands, after: Commands, during: Comm
   const run = async (commands: Commands) => {
     for (const command of commands) await catalog.execute(command)
   }
-  await run([memberAlive({ info: agentInfo('n1', '1'), tags: {} }), session('a'), session('b'), ...before])
+  await run([
+    memberAlive({ info: { ...agentInfo('n1', '1'), server: true }, tags: {} }),
+    session('a'),
+    session('b'),
+    ...before,
+  ])
   const { entries } = await catalog.save()
   await run(after)
   const pending = [...during]
@@ -68,6 +73,13 @@ const cases: readonly [title: string, expected: string, before: Commands, after:
   ['a surviving session has locked a new key', 'b holds, b', [], [acquire('b')]],
   ['the holder is unchanged', 'a holds, a', [acquire('a')], [write('later')]],
   ['the holder has released it', 'free, a', [acquire('a')], [release('a')]],
+  ['the holder has released it and ended', 'free, a', [acquire('a')], [release('a'), end('a')]],
+  [
+    'an ended holder deletes its keys',
+    'free, no key',
+    [session('c', 'delete'), acquire('c')],
+    [release('c'), end('c')],
+  ],
   ['the holder has just ended', 'delayed, a', [acquire('a')], [end('a')]],
   ['it is acquired before its key is deleted', 'b holds, b', [], [write('later')], [acquire('b')]],
   [
@@ -96,6 +108,34 @@ for (const [title, expected, ...commands] of cases)
     t.equal((await catalog.execute(acquire('d'))).result, state === 'free')
     await clock.advance(2000)
     t.equal((await catalog.execute(acquire('d'))).result, holder === undefined)
+  })
+
+for (const [lockDelay, expectedSeconds] of [
+  [1, 15],
+  [40, 40],
+  [600, 60],
+] as const)
+  void t.test(`after a total loss, no lock is given away for ${expectedSeconds} s`, async t => {
+    const other = kvAcquire(kvData('other', 'b'), uuid('b'))
+    const lost = await restored(
+      t,
+      [session('c', 'release', [], seconds(lockDelay)), acquire('a'), other, kvRelease(kvData('other', ''), uuid('b'))],
+      [],
+    )
+    const clock = new FakeClock()
+    const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
+    await catalog.execute(memberAlive({ info: { ...agentInfo('n1', '2'), server: true }, tags: {} }))
+    const notes = await catalog.restore((await lost.catalog.save()).entries)
+    t.match(notes, ['no lock can be acquired for'])
+    const isAcquired = async (command: CatalogCommand<unknown>) => (await catalog.execute(command)).result
+    t.equal(await isAcquired(acquire('a')), true, 'the holder in the snapshot retains its lock')
+    await catalog.execute(release('a'))
+    t.equal(await isAcquired(acquire('b')), true, 'its release frees the lock at once')
+    t.equal(await isAcquired(kvAcquire(kvData('new', 'b'), uuid('b'))), false)
+    await clock.advance(expectedSeconds * 1000 - 1000)
+    t.equal(await isAcquired(other), false)
+    await clock.advance(2000)
+    t.equal(await isAcquired(other), true)
   })
 
 void t.test('a semaphore still lists the holders whose programs may run', async t => {

@@ -17,7 +17,7 @@ export type DraftReads = Pick<CatalogReads, 'revision'>
   & TableSubset<'queries', 'ofSession'>
   & TableSubset<'kv', 'get' | 'below' | 'keysBelow'>
   & TableSubset<'locks', 'get' | 'heldBy'>
-  & TableSubset<'lockDelays', 'has'>
+  & TableSubset<'lockDelays', 'has' | 'get'>
   & TableSubset<'guards', 'get'>
   & Pick<CatalogReads, 'mirror' | 'origins' | 'digests' | 'members' | 'enrollments' | 'tokens'>
 

@@ -1,6 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import { noValue } from '../../fields.js'
-import { kvKey, lockDelayKey, lockKey, mirrorKey, sessionGuardKey, sessionKey } from '../../keys.js'
+import { allLocks, kvKey, lockDelayKey, lockKey, mirrorKey, sessionGuardKey, sessionKey } from '../../keys.js'
 import { encodeKv } from '../../kv/kv-codec.js'
 import { encodeLock } from '../../kv/lock-codec.js'
 import { assertKeyNotMirrored } from '../../mirrored.js'
@@ -36,6 +36,9 @@ export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): Loc
     if (existing === undefined || !sameContent(existing, data)) draft.put(kvKey(key), encodeKv(data))
     return 'taken'
   }
+  // A lock that was released after the restore has no unknown holder.
+  const restoredAt = draft.state.lockDelays.get(allLocks)
+  if (restoredAt !== undefined && (lock?.modified ?? 0) <= restoredAt) return 'delayed'
   draft.put(kvKey(key), encodeKv(data))
   draft.put(lockKey(key), encodeLock({ session: session.id, lockIndex: (lock?.lockIndex ?? 0) + 1 }))
   draft.put(sessionGuardKey(session.id, key), noValue)
