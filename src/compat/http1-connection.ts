@@ -55,7 +55,8 @@ export class Http1Connection implements Dispatcher.DispatchHandler {
   }
 
   send(request: TransportRequest): void {
-    const { method, path, body } = request.outgoing
+    const { method, body } = request.outgoing
+    const path = request.target
     this.request = request
     this.since = this.#deps.clock.monotonic()
     this.#isSent = this.isAbandoned = false

@@ -1,7 +1,6 @@
 import { systemClock, type Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { parseDuration } from '../../lib/time/duration.js'
-import { isBlockingQuery, isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
+import { isUnreachable, withRemainingWait, type RequestRoute, type RpcClient } from '../rpc/index.js'
 
 /*
  * Failover for forwarded HTTP API requests. An upstream here is an agent to forward to, not a service mesh upstream.
@@ -61,18 +60,6 @@ async function tryEach<Result>(
     tried = wasAccepted ? [address] : [...tried, address]
   }
   return undefined
-}
-
-/** The wait time that a repeated blocking query retains, in ms, so that a server can catch up with its index. */
-const minWaitMs = 1000
-
-/** A blocking query that moves must not start its wait again, because the client's own timeout does not. */
-function withRemainingWait(method: string, target: string, elapsedMs: number): string {
-  if (elapsedMs < minWaitMs || !isBlockingQuery(method, target)) return target
-  return target.replace(/(?<=[?&]wait=)[^&]*/, text => {
-    const waitMs = parseDuration(text) ?? 0
-    return waitMs <= minWaitMs ? text : `${Math.ceil(Math.max(minWaitMs, waitMs - elapsedMs))}ms`
-  })
 }
 
 /** Forwards requests to the first reachable candidate. If none is, `proxy` returns false, `request` undefined. */

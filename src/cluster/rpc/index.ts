@@ -26,3 +26,4 @@ export { asMessageText, invalidMessage, MessageReader } from './message-reader.j
 export { callEnrollment } from './enrollment-channel.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'
 export { isBlockingQuery } from './outgoing-request.js'
+export { remainingWaitMs, waitedParameter, withRemainingWait } from './remaining-wait.js'

@@ -7,6 +7,7 @@ import type { FlowControl, InFlightRequest, OutgoingRequest, ResponseListener } 
 import type { PeerHealth } from './peer-health.js'
 import { pinnedId } from './pinned-address.js'
 import { headers } from './protocol.js'
+import { withRemainingWait } from './remaining-wait.js'
 import { unusedError, type TransportRequest } from './transport.js'
 
 export interface PeerRequestDeps {
@@ -31,7 +32,9 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
   readonly #deps: PeerRequestDeps
   #listener: ResponseListener
   #state: 'unsent' | 'sent' | 'deferred' | 'responding' | 'done' = 'unsent'
-  /** Until when the peer may defer it, in monotonic ms. */
+  /** Times are in monotonic ms. */
+  readonly #createdAt: number
+  /** Until when the peer may defer it. */
   readonly #deferrableUntil: number
   #deferrals = 0
   #timer: Timer | undefined
@@ -42,7 +45,13 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
     this.outgoing = outgoing
     this.#listener = listener
     this.#deps = deps
-    this.#deferrableUntil = deps.clock.monotonic() + (outgoing.deferMs ?? 0)
+    this.#createdAt = deps.clock.monotonic()
+    this.#deferrableUntil = this.#createdAt + (outgoing.deferMs ?? 0)
+  }
+
+  get target(): string {
+    const { method, path } = this.outgoing
+    return withRemainingWait(method, path, this.#deps.clock.monotonic() - this.#createdAt)
   }
 
   get hasConnection(): boolean {
@@ -91,7 +100,9 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
 
   onSend(abort: (mayFinish: boolean) => void): string[] {
     const { address, guard, health, clock } = this.#deps
-    const [all, clusterId, wanClusterId] = [[...this.outgoing.headers], guard?.id, pinnedId(address)]
+    const all = [...this.outgoing.headers]
+    const clusterId = guard?.id
+    const wanClusterId = pinnedId(address)
     this.#state = 'sent'
     this.#abort = abort
     if (this.outgoing.kind === 'short') health.recordExpectation()

@@ -36,6 +36,8 @@ export interface TransportDeps {
 /** A request as its transport sees it. */
 export interface TransportRequest extends Required<ResponseListener> {
   readonly outgoing: OutgoingRequest
+  /** The path to send now. That of a blocking query has only the rest of its wait time. */
+  readonly target: string
   /**
    * Marks the request as sent, and returns all its headers.
    * @param abort is called if the response is no longer needed. With `mayFinish`, the transport must let the request

@@ -1,3 +1,4 @@
+import { remainingWaitMs, waitedParameter } from '../../cluster/rpc/index.js'
 import { maxUint64 } from '../../lib/data/big-numbers.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { MusterError } from '../../lib/errors.js'
@@ -49,10 +50,12 @@ export function readOptions(
   return {
     consistency: consistent ? 'consistent' : mayBeStale(query, maxStale, settings, view) ? 'stale' : 'leader',
     index: Number(readExactIndex(query.first('index'))),
-    wait: readWait(query.first('wait'), settings),
+    wait: remainingWaitMs(readWait(query.first('wait'), settings), waitedMsOf(query)),
     cached,
   }
 }
+
+const waitedMsOf = (query: RequestQuery): number => Math.max(0, Number(query.first(waitedParameter)) || 0)
 
 /**
  * Parses `max_stale` to milliseconds; 0 if absent.

@@ -5,7 +5,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 for (const [query, waits] of [
   ['index=7&wait=15s&stale', ['15s', '5000ms', '1000ms']],
   ['wait=1m&index=7', ['1m', '50000ms', '40000ms']],
-  ['index=7&wait=0', ['0', '0', '0']],
+  ['index=7&wait=0', ['0', '0&muster-waited=10000', '0&muster-waited=20000']],
   ['wait=15s', ['15s', '15s', '15s']],
 ] as const)
   void t.test(`a forwarded query with ${query} that moves every 10 s waits for ${waits.join(', ')}`, async t => {

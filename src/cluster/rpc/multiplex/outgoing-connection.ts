@@ -62,7 +62,8 @@ export class OutgoingConnection implements FrameSocketEvents {
   /** Returns false if the request must wait. It can then still time out, or be overtaken by a more urgent one. */
   send(request: TransportRequest): boolean {
     if (this.isSilent) return false
-    const { kind, method, path, body } = request.outgoing
+    const { kind, method, body } = request.outgoing
+    const path = request.target
     if (kind === 'blocking' ? this.#frames.room === 0 : this.#frames.isFull) {
       this.#frames.waiting.add(this, kind === 'blocking' ? 'blocking' : 'urgent')
       return false

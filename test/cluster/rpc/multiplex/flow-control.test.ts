@@ -60,6 +60,7 @@ function connect(tamper: Tamper = encodeFrames) {
     const result = { state: 'unsent', chunks: [] as Buffer[], cancel: () => undefined as unknown }
     unsent.push({
       outgoing: { kind: kindOf(method, path), method, path, body: upload > 0 ? pattern.subarray(0, upload) : null },
+      target: path,
       onSend: (abort: () => void) => {
         Object.assign(result, {
           state: 'open',

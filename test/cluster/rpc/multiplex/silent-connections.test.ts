@@ -19,12 +19,14 @@ async function eachSecond(clock: FakeClock, seconds: number, step: () => unknown
 
 void t.test('a connection that drops its packets is replaced; its queries move, and its writes do not', async t => {
   const { clock, links, held, beat, get, put } = await linkedAgents(t)
-  const [write, query] = [put('/v1/held'), get('/v1/held?index=1')]
+  const write = put('/v1/held')
+  const query = get('/v1/held?index=1&wait=10s')
   await until('both have arrived', () => held.length === 2)
   await beat()
   links[0]?.pause()
   await eachSecond(clock, 4, beat)
   const repeated = await until('the query is sent again', () => held[2])
+  t.match(repeated.req.url, /wait=[678]\d{3}ms$/, 'it retains its deadline')
   repeated.end('changed')
   held[0]?.end('written')
   t.strictSame([(await query).body, (await write).body, held.length, links.length], ['changed', 'written', 3, 3])
