@@ -29,7 +29,6 @@ import type { ServiceSource } from './sources/source.js'
 import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks } from './checks/tag-checks.js'
-import { waitAtMost } from '../lib/async/wait-at-most.js'
 
 export interface AgentDependencies {
   readonly settings: Settings
@@ -277,7 +276,7 @@ function createReloader(
     clock,
     metrics,
     log: deps.log.child('config'),
-    pushed: () => (isSingleServer(settings) ? sync.pushed() : waitAtMost(clock, maxReloadWaitMs, sync.pushed())),
+    pushed: () => sync.hasPushedWithin(isSingleServer(settings) ? Infinity : maxReloadWaitMs),
     ...events,
   })
 }

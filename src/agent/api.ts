@@ -110,6 +110,8 @@ export interface ReloadReport {
   readonly removalsWait: readonly string[]
   /** No file has changed: the reload only applies removals that had to wait. */
   readonly isDelayed?: boolean
+  /** Only in the result of a requested reload: changes to services or checks have not reached the catalog. */
+  readonly isUnsynced?: true
 }
 
 /** The outcome and change counts of a past reload. */

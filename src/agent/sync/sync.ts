@@ -139,6 +139,14 @@ export class Sync {
     if (this.#lag.isBehind && lag < ms) await waitAtMost(this.#deps.clock, ms - lag, this.pushed())
   }
 
+  /** Resolves to whether all changes so far have reached the catalog within `ms`. Later changes do not count. */
+  async hasPushedWithin(ms: number): Promise<boolean> {
+    const { clock } = this.#deps
+    const calledAt = clock.monotonic()
+    await waitAtMost(clock, ms, this.pushed())
+    return !this.#lag.hasChangeUntil(calledAt)
+  }
+
   /**
    * Schedules a full sync, for example when a server appears: within three seconds if this agent has something to
    * sync, and otherwise later in a large cluster, whose agents all do this at once.

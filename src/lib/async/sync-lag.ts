@@ -21,6 +21,11 @@ export class SyncLag {
     return (this.#inFlight ?? this.#waiting) !== undefined
   }
 
+  /** Whether a change from this monotonic time or earlier is still waiting. */
+  hasChangeUntil(at: number): boolean {
+    return (this.#inFlight ?? this.#waiting ?? Infinity) <= at
+  }
+
   /** @param at the monotonic time of the change */
   changed(at = this.#clock.monotonic()): void {
     this.#waiting ??= at

@@ -45,8 +45,8 @@ export interface ReloaderDependencies {
   readonly readNamedFiles?: NamedFiles | undefined
   /** Called with the report of each reload, before its promise resolves. */
   readonly onReload?: (report: ReloadReport, scope: ReloadScope) => void
-  /** Resolves when the changes have been synced to the catalog, or the servers have taken too long. */
-  readonly pushed: () => Promise<void>
+  /** Resolves to true once the changes are in the catalog, and to false if the sync has failed or takes too long. */
+  readonly pushed: () => Promise<boolean>
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
@@ -173,8 +173,7 @@ export class Reloader {
     if (cause === 'file') return apply(source.load({ cause: 'timer', now: started }))
     const report = apply(source.load({ cause: 'reload', now: started }))
     // Only a requested reload waits for the sync. The next file change may arrive before a slow catalog responds.
-    await pushed()
-    return report
+    return (await pushed()) ? report : { ...report, isUnsynced: true }
   }
 
   #apply(load: ConfigLoad, { cause, at, started, scope }: Occasion): ReloadReport {

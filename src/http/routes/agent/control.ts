@@ -7,12 +7,13 @@ import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
-import { maskExpanded, reloadDiagnosticLine, type AgentToken } from '../../../config/index.js'
+import { maskExpanded, reloadDiagnosticLine, type AgentToken, type Diagnostic } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { automaticReloadJson, planJson, reloadJson } from '../../serializers/reload-json.js'
 import { revealTo, templatePreviewJson } from '../../serializers/template-json.js'
 import { agentRead, agentWrite } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
+import { warningHeader } from '../../middleware/registration-warnings.js'
 import { required } from '../../reads/selection.js'
 
 /** Agent token names, including those of older Consul versions. */
@@ -203,6 +204,13 @@ async function plan(
   })
 }
 
+const unsyncedWarning: Diagnostic = {
+  severity: 'warning',
+  code: 'sync-pending',
+  message: "changes to this agent's services or checks have not reached the catalog, so other machines do not see them",
+  hint: 'the agent keeps trying; "muster doctor" shows whether it can reach a server',
+}
+
 /**
  * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
  * still have been applied.
@@ -215,13 +223,13 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
   const isIncomplete = loaded.outcome === 'applied' && unwritten.some(({ severity }) => severity === 'error')
   const report = {
     ...loaded,
-    diagnostics: [...loaded.diagnostics, ...unwritten],
+    diagnostics: [...loaded.diagnostics, ...unwritten, ...(unfiltered.isUnsynced ? [unsyncedWarning] : [])],
     ...(isIncomplete && { outcome: 'partly' as const }),
   }
   const status = report.outcome === 'applied' ? 200 : 500
   if (query.first('format') !== 'json')
     return status === 200
-      ? empty()
+      ? empty(200, warningHeader(unfiltered.isUnsynced ? [unsyncedWarning.message] : []))
       : text(report.diagnostics.map(one => `${reloadDiagnosticLine(one)}\n`).join(''), 500)
   const AlreadyApplied = agent.automaticReloads
     .map(one => automaticReloadJson({ ...one, changes: filter.changes(one.changes) }, agent.expansion.secrets))
