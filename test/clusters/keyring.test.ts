@@ -42,7 +42,10 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   await keyring(`-use=${other}`)
   t.match(await keyring('-list-primary'), `dc1 (LAN):\n  ${other} [3/3]\n`)
   await client.put('/v1/kv/a', 'b')
-  await keyring(`-remove=${one}`)
+  t.match(await client.cli('keyring', `-remove=${one}`), {
+    code: 0,
+    err: /^Warning: these agents are offline, and have missed this change: away\. If they lack the new key/,
+  })
   t.notMatch(await keyring('-list'), one)
   t.equal(await (await joined.api('/v1/kv/a?raw')).text(), 'b')
   t.strictSame(

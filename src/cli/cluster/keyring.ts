@@ -83,6 +83,8 @@ export const command: CliCommand = {
       JSON.stringify({ Key: flagValue(flags, name) }),
     )
     if (response.status !== 200) throw unexpected(response)
+    const warning = response.headers['x-muster-warning']
+    if (typeof warning === 'string') io.err(`Warning: ${printable(warning)}.\n`)
     if (name !== 'install') io.err(await rotatedJoinTokens(client))
     return 0
   },

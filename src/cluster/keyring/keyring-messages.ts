@@ -40,6 +40,8 @@ export type AgentKeyringResponse = { readonly name: string; readonly server: boo
 export interface DatacenterKeyringResponse {
   readonly datacenter: string
   readonly agents: readonly AgentKeyringResponse[]
+  /** The names of the members that have failed or left. Servers up to 0.6.0 do not send them. */
+  readonly offline?: readonly string[]
 }
 
 /** Message limits, above any real number of keys or agents. */
@@ -68,9 +70,11 @@ export function readDatacenterResponse(body: unknown): DatacenterKeyringResponse
   const reader = new MessageReader(body, 'the keys of a datacenter')
   return {
     datacenter: reader.text('datacenter'),
+    offline: reader.list('offline', max.agents, String),
     agents: reader.list('agents', max.agents, item => {
       const agent = new MessageReader(item, 'an agent with keys')
-      const [name, server] = [agent.text('name'), agent.flag('server')]
+      const name = agent.text('name')
+      const server = agent.flag('server')
       return agent.has('error')
         ? { name, server, error: agent.text('error') }
         : { name, server, keys: readAgentKeys(item) }

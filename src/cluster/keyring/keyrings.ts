@@ -82,15 +82,20 @@ export class Keyrings {
 
   /**
    * Changes the keys of all agents in all datacenters. Changes nothing if a preliminary check shows that an agent would
-   * reject it, since that agent would be cut off.
+   * reject it, since that agent would be cut off. Resolves to the names of the agents that were offline.
    * @param text the key in the format of `encrypt`
    * @throws MusterError KEYRING_CLEAR if RPCs are not encrypted; KEYRING_FAILED naming the agents that failed
    */
-  async change(kind: KeyChange['change'], text: string): Promise<void> {
+  async change(kind: KeyChange['change'], text: string): Promise<readonly string[]> {
     this.#assertEncrypted()
     const change = this.#changeOf(kind, text)
     if (change.change !== 'install') assertChangeAllowed(await this.#broadcast(undefined, false), change)
-    assertNoFailures(await this.#broadcast(change, false))
+    const responses = await this.#broadcast(change, false)
+    assertNoFailures(responses)
+    const own = this.#deps.self().datacenter
+    return responses.flatMap(({ datacenter, offline = [] }) =>
+      offline.map(name => (datacenter === own ? name : `${name}.${datacenter}`)),
+    )
   }
 
   #changeOf(change: KeyChange['change'], text: string): KeyChange {
@@ -140,7 +145,7 @@ export class Keyrings {
   }
 
   async #applyLocally(change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
-    const { self, servers } = this.#deps
+    const { self, servers, members } = this.#deps
     const { datacenter } = self()
     try {
       if (change?.change === 'remove')
@@ -153,12 +158,13 @@ export class Keyrings {
     const agents = await queue.addAll(
       this.#liveMembers().map(member => () => this.#applyToAgent(member, ids.has(member.id), change)),
     )
+    const offline = members().flatMap(member => (isLive(member) ? [] : member.name))
     // Omit agents that get their certificates from servers, since they have no keys.
-    return { datacenter, agents: agents.filter(one => 'error' in one || one.keys.length > 0) }
+    return { datacenter, agents: agents.filter(one => 'error' in one || one.keys.length > 0), offline }
   }
 
   #liveMembers(): readonly Member[] {
-    return this.#deps.members().filter(({ status }) => status === 'alive' || status === 'leaving')
+    return this.#deps.members().filter(isLive)
   }
 
   #liveServers(): readonly ServerInfo[] {
@@ -191,6 +197,8 @@ export class Keyrings {
     }
   }
 }
+
+const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'leaving'
 
 const forClients = (change: KeyChange | undefined): KeyChange | undefined =>
   change?.change === 'install' ? { ...change, key: readEncryptionKey(change.key).joinKey } : change

@@ -4,6 +4,7 @@ import { decodeBody, object, string } from '../../request/decode.js'
 import type { KeyringOperator } from '../../../cluster/index.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
+import { warningHeader } from '../../middleware/registration-warnings.js'
 import type { ParameterDocs } from '../../parameters.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { RequestRequirement } from '../../access/requirements.js'
@@ -39,7 +40,7 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
       if (isLocalOnly(query))
         throw badRequest('Invalid use of local-only: local-only can only be set for list requests')
       const { Key: key = '' } = decodeBody(bytes, body)
-      await keyringsOf(deps)
+      const offline = await keyringsOf(deps)
         .change(change, key)
         .catch((error: unknown) => {
           deps.changeLog?.record(
@@ -49,7 +50,7 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
           throw error
         })
       deps.changeLog?.record({ Kind: 'keyring', Action: 'updated', Detail: details[change] }, cause())
-      return empty()
+      return empty(200, warningHeader(offlineWarnings(change, offline)))
     },
   })
   return [
@@ -68,6 +69,20 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
       DELETE: changing('remove', 'Remove a key from all agents'),
     },
   ]
+}
+
+/** The offline agents that a warning names. */
+const maxNames = 20
+
+function offlineWarnings(change: keyof typeof details, offline: readonly string[]): readonly string[] {
+  if (offline.length === 0) return []
+  const rest = offline.length > maxNames ? ` and ${offline.length - maxNames} more` : ''
+  const names = `${offline.toSorted().slice(0, maxNames).join(', ')}${rest}`
+  const consequence =
+    change === 'remove'
+      ? 'If they lack the new key, they are rejected when they return: delete their serf/local.keyring, and set "encrypt" to the new key, or to its join key on a client agent'
+      : 'Start them and repeat the rotation before you remove the old key, or they may be locked out'
+  return [`these agents are offline, and have missed this change: ${names}. ${consequence}`]
 }
 
 async function list(deps: RouteDeps, query: RequestQuery): Promise<ApiResponse> {
