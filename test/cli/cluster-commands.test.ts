@@ -316,5 +316,14 @@ t.test('operator autopilot state -wait succeeds once a server can be stopped saf
   t.strictSame(responses, [])
   // Autopilot has removed the dead server, so the others count as healthy.
   responses.push({ body: { ...safe, FailureTolerance: 0 } })
-  t.match(await at(stub, 'operator', 'autopilot', 'state', '-wait=0s'), { code: 1, err: /No server can be stopped/ })
+  t.match(await at(stub, 'operator', 'autopilot', 'state', '-wait=0s'), {
+    code: 1,
+    err: /No server can be stopped.*\n.*add -failure-tolerance=0/,
+  })
+  const state = (...flags: string[]) => at(stub, 'operator', 'autopilot', 'state', ...flags)
+  responses.push({ body: { ...safe, FailureTolerance: 0 } }, { body: { ...safe, Healthy: false } })
+  t.match(await state('-wait=0s', '-failure-tolerance=0'), { code: 0 })
+  t.match(await state('-wait=0s', '-failure-tolerance=0'), { code: 1, err: 'Not all servers are healthy' })
+  t.match(await state('-wait=0s', '-failure-tolerance=2'), { code: 1, err: 'at least 5 servers' })
+  t.match(await state('-failure-tolerance=0'), { code: 1, err: 'requires -wait' })
 })

@@ -1,5 +1,7 @@
 import { commandClock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
+import { MusterError } from '../../../lib/errors.js'
+import { flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
@@ -34,13 +36,14 @@ export const command: CliCommand = {
   usage: 'operator autopilot state [options]',
   description: 'Shows the health of the servers and how many more can fail before the cluster loses its leader.',
   exits: [
-    [0, 'the state was shown; with -wait, a server can be stopped safely'],
-    [1, 'the request failed; with -wait, no server can be stopped safely'],
+    [0, 'the state was shown; with -wait, all servers are healthy voters, and enough of them may fail'],
+    [1, 'the request failed; with -wait, the servers did not reach that state in time'],
   ],
   examples: [
     ['muster operator autopilot state', 'as text'],
     ['muster operator autopilot state -format=json', 'for scripts'],
     ['muster operator autopilot state -wait=2m', 'between two steps of a rolling restart'],
+    ['muster operator autopilot state -wait=2m -failure-tolerance=0', 'after adding or removing a server'],
   ],
   flags: [
     {
@@ -48,6 +51,11 @@ export const command: CliCommand = {
       type: 'string',
       placeholder: 'DURATION',
       help: 'wait until all servers are healthy voters and one of them may fail',
+    },
+    {
+      name: 'failure-tolerance',
+      type: 'int',
+      help: 'with -wait: require that this many servers may fail, instead of one',
     },
     formatFlag,
     ...clientFlags,
@@ -57,25 +65,45 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
     const wait = waitTime(flags)
+    const tolerance = requiredTolerance(flags)
+    const isReached = (state: AutopilotStateResponse): boolean =>
+      areHealthyVoters(state) && state.FailureTolerance >= tolerance
     const read = (): Promise<AutopilotStateResponse> =>
       client.get<AutopilotStateResponse>('/v1/operator/autopilot/state')
     const deadline = performance.now() + (wait ?? 0)
     while (performance.now() < deadline && !io.interrupted.aborted) {
       // The agent may be restarting. The last read below reports an error that persists.
-      if (await read().then(toleratesFailure, () => false)) break
+      if (await read().then(isReached, () => false)) break
       await pause(commandClock, pollMs, io.interrupted)
     }
     const state = await read()
     if (json) printJson(io, state)
     else io.out(pretty(state))
-    if (wait === undefined || toleratesFailure(state)) return 0
-    io.err('No server can be stopped safely: that requires at least three servers, all of them healthy voters.\n')
+    if (wait === undefined || isReached(state)) return 0
+    io.err(`${failureText(tolerance)}\n`)
+    if (areHealthyVoters(state))
+      io.err('All servers are healthy voters. To wait only for that, add -failure-tolerance=0.\n')
     return 1
   },
 }
 
-const toleratesFailure = ({ Healthy, FailureTolerance, Voters, Servers }: AutopilotStateResponse): boolean =>
-  Healthy && FailureTolerance > 0 && Voters.length === Object.keys(Servers).length
+function requiredTolerance(flags: ParsedFlags): number {
+  const text = flagValue(flags, 'failure-tolerance')
+  if (text === undefined) return 1
+  if (waitTime(flags) === undefined) throw new MusterError('USAGE', '-failure-tolerance requires -wait')
+  if (Number(text) < 0) throw new MusterError('USAGE', `-failure-tolerance must be 0 or more, found ${text}`)
+  return Number(text)
+}
+
+function failureText(tolerance: number): string {
+  if (tolerance === 0) return 'Not all servers are healthy voters.'
+  if (tolerance === 1)
+    return 'No server can be stopped safely: that requires at least three servers, all of them healthy voters.'
+  return `A failure tolerance of ${tolerance} requires at least ${2 * tolerance + 1} servers, all of them healthy voters.`
+}
+
+const areHealthyVoters = ({ Healthy, Voters, Servers }: AutopilotStateResponse): boolean =>
+  Healthy && Voters.length === Object.keys(Servers).length
 
 const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: AutopilotStateResponse): string =>
   [
