@@ -204,11 +204,8 @@ export class LocalState implements LocalReads {
     const storedOutput = this.#discardOutput ? '' : output
     const first = !this.#reported.has(id)
     this.#reported.add(id)
-    if (before.status === status && before.output === storedOutput) {
-      // The cached list of checks may show this one as withheld.
-      if (first) this.#checks.set(id, before)
-      return
-    }
+    // Even a first result that equals the declared status must be persisted.
+    if (!first && before.status === status && before.output === storedOutput) return
     const statusChanged = before.status !== status
     this.#checks.set(id, { ...before, status, output: storedOutput, ...(statusChanged && { since: this.#now() }) })
     this.#notify({

@@ -80,6 +80,10 @@ t.test('a check result emits a change event only if the status or the output dif
   }
   local.setStatus('absent', 'passing', '')
   t.strictSame(announced(), [])
+  local.putCheck(check('silent', { status: 'passing' }), api)
+  announced()
+  local.setStatus('silent', 'passing', '')
+  t.strictSame(announced(), ['check silent status'], 'a first result counts even if it equals the declared status')
 })
 
 t.test('discard_check_output drops new check outputs and clears existing ones', async t => {
