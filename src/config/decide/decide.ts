@@ -57,7 +57,8 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const conflicts = resolveConflicts(choices, { ...rules, mayReferTo }, compute.combine)
 
   // 5. Removals: what no version declares any more runs for as long as it may have moved.
-  const removals = decideRemovals(previous, { memory, disk, changes, conflicts, moment })
+  const { scriptsAllowed } = rules
+  const removals = decideRemovals(previous, { memory, disk, changes, conflicts, moment, scriptsAllowed })
   const waiting = waitingFiles(removals, changes, conflicts.choices, moment)
 
   // 6. Results: the report for the agent, and the memory for the next load.

@@ -6,6 +6,7 @@ import { lastGoodOf, type Memory } from '../memory.js'
 import { advanceRemovals } from './advance-removals.js'
 import { entryKey, removedEntries, serviceIdOf, withEntries, type Entry } from './declared-entries.js'
 import { isRunning, type EntryState, type Removal } from './entry-state.js'
+import { withoutRemovedScripts } from './removed-scripts.js'
 import { unfinishedFiles } from './unfinished-files.js'
 
 interface RemovalInput {
@@ -14,6 +15,7 @@ interface RemovalInput {
   readonly changes: Changes
   readonly conflicts: ResolvedConflicts
   readonly moment: Moment
+  readonly scriptsAllowed: boolean
 }
 
 export interface RemovalDecision {
@@ -29,7 +31,7 @@ export interface RemovalDecision {
  * - If a deployment leaves a file invalid or blank, whatever the deployment removed runs until that file is fixed.
  */
 export function decideRemovals(before: EntryState, input: RemovalInput): RemovalDecision {
-  const { changes, conflicts, moment } = input
+  const { changes, conflicts, moment, scriptsAllowed } = input
   const { choices, combined } = conflicts
   const existing = unfinishedFiles(before.unfinished, choices, moment)
   // A renamed file counts as deleted only if it is rejected under its new name.
@@ -38,7 +40,8 @@ export function decideRemovals(before: EntryState, input: RemovalInput): Removal
   const unfinished = new Map([...existing, ...[...before.unfinished].filter(([path]) => deletions.has(path))])
 
   const added = newRemovals(before, input)
-  const removals = advanceRemovals([...before.removals, ...added], {
+  const earlier = scriptsAllowed ? before.removals : withoutRemovedScripts(before.removals)
+  const removals = advanceRemovals([...earlier, ...added], {
     before: before.declared,
     combined,
     unfinished,
