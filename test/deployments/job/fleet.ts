@@ -143,6 +143,8 @@ export class Fleet {
         'agent.json': {
           acl: { enabled: true, default_policy: 'deny', tokens },
           enable_local_script_checks: true,
+          // On a busy machine, a start can take longer than the default.
+          restart_grace: '3m',
           ...(host !== server && { retry_join: [this.agent(server).address], retry_interval: '1s' }),
         },
         'local.json': { service: { name: localService } },
