@@ -49,7 +49,10 @@ export function initialStates(
   for (const check of next) {
     const { definition, origin } = check.desired
     const match = matches.get(check)
-    if (match?.runsAs === definition.id) continue
+    if (match?.runsAs === definition.id) {
+      if (replacesDeclaredStatus(check.desired, check.running, match.state)) states.set(definition.id, undefined)
+      continue
+    }
     // As in Consul, a registration continues whichever check had its ID.
     const isRegistered = registered.has(definition.id) && !origin.source.isDeclarative
     if (isRegistered && check.running && !match && !used.has(definition.id)) continue
@@ -62,6 +65,17 @@ export function initialStates(
   }
   return states
 }
+
+/** A declared status is no result, so an edit of it applies to a check that has none yet. */
+const replacesDeclaredStatus = (
+  { definition, origin }: Entry<CheckDefinition>,
+  running: Entry<CheckDefinition> | undefined,
+  state: PersistedStatus | undefined,
+): boolean =>
+  origin.source.isDeclarative
+  && state?.reported === false
+  && state.status === running?.definition.status
+  && state.status !== definition.status
 
 const identified = ({ definition, origin }: Entry<CheckDefinition>): IdentifiedCheck => ({
   ...identityOf(definition),

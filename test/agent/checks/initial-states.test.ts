@@ -57,6 +57,19 @@ for (const isStopped of [false, true])
     }
   })
 
+t.test('an edit of the declared status applies only to a check that has no result', async t => {
+  for (const check of [tcp(1), ttl('a')])
+    for (const [hasResult, expected] of [
+      [false, 'critical'],
+      [true, 'passing'],
+    ] as const) {
+      const agent = await restarter(t)(web([{ ...check, CheckID: 'a', Status: 'passing' }]))
+      if (hasResult) agent.local.setStatus('a', 'passing', '')
+      agent.declare(web([{ ...check, CheckID: 'a' }]))
+      t.equal(agent.local.checks().get('a')?.status, expected)
+    }
+})
+
 t.test('after a reboot, but not after a restart, a polled check is critical and runs at once', async t => {
   const service = web([
     { ...tcp(1), CheckID: 'port', Status: 'passing' },

@@ -41,7 +41,7 @@ export function sendRequest(agent: Agent, disk: Disk, now: Snapshot, step: Reque
       if (id === undefined) return undefined
       return [
         { do: step.do, id },
-        step.do === 'pass-ttl' ? agent.reportTtl(id, 'passing', '') : agent.deregisterCheck(id),
+        step.do === 'pass-ttl' ? agent.reportTtl(id, 'passing', 'reported') : agent.deregisterCheck(id),
       ]
     }
     case 'maintenance': {

@@ -34,7 +34,6 @@ export interface RunningCheck extends Check {
   readonly container: string | undefined
   readonly name: string
   readonly status: string
-  /** Not for TTL checks. */
   readonly hasResult: boolean
   readonly outputMaxSize: number | undefined
 }

@@ -11,7 +11,7 @@ import {
   timeoutMs,
   ttlMs,
 } from '../entries.js'
-import { checksOf, hasService, type RunningCheck, type Snapshot } from '../snapshot.js'
+import { checksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 /** The scheduler staggers and rounds its times by less than this. */
@@ -44,23 +44,17 @@ export class StatusRules {
     for (const check of now.checks.values()) {
       if (check.probe !== 'ttl' && !isPolled(check)) continue
       const origins = now.start === 'reboot' && isPolled(check) ? [undefined] : predecessors(check, before, now)
-      this.#verifyStatus(check, origins, before, now)
+      this.#verifyStatus(check, origins, now)
       const timing = merged(origins.map(origin => this.#inherit(check, origin, now)))
       timings.set(check.id, advance(check, timing, now))
     }
     this.#timings = timings
   }
 
-  #verifyStatus(
-    check: RunningCheck,
-    origins: readonly (RunningCheck | undefined)[],
-    before: Snapshot,
-    now: Snapshot,
-  ): void {
+  #verifyStatus(check: RunningCheck, origins: readonly (RunningCheck | undefined)[], now: Snapshot): void {
     const allowed = [
       ...(isReported(check, now) ? ['passing'] : origins.flatMap(origin => inheritedStatuses(check, origin, now))),
       ...now.probeEvents.filter(({ probe }) => probe === check.probe).map(({ status }) => status),
-      ...statusOfLastGoodVersion(check, before),
     ]
     const mayExpire = (origin?: RunningCheck): boolean =>
       origin?.probe !== 'ttl' || now.at >= (this.#timings.get(origin.id)?.earliest ?? 0)
@@ -102,8 +96,7 @@ export class StatusRules {
 /** A status that no result has confirmed may give way to the declared one. */
 function inheritedStatuses(check: RunningCheck, origin: RunningCheck | undefined, now: Snapshot): readonly string[] {
   if (origin === undefined) return initialStatuses(check, now)
-  const isConfirmed = origin.hasResult || origin.probe === 'ttl'
-  return isConfirmed ? [origin.status] : [origin.status, ...initialStatuses(check, now)]
+  return origin.hasResult ? [origin.status] : [origin.status, ...initialStatuses(check, now)]
 }
 
 /** A reboot ignores the declared status. A file may also take over a check that a request has just added. */
@@ -112,18 +105,6 @@ function initialStatuses(check: RunningCheck, { start, request }: Snapshot): rea
     request?.do === 'register' ? request.service.checks.filter(({ probe }) => probe === check.probe) : []
   if (![check, ...registered].some(({ option }) => option === 'starts-passing')) return ['critical']
   return (start !== undefined && isPolled(check)) || request !== undefined ? ['critical', 'passing'] : ['passing']
-}
-
-/**
- * The last good version of a file may wait for a service. When the service appears, that version's check starts with
- * its declared status. If the service also makes the newest version valid, that is an edit, which retains the status.
- */
-function statusOfLastGoodVersion(check: RunningCheck, before: Snapshot): readonly string[] {
-  const waiting = before.declared.checks.get(check.id)
-  if (check.source !== 'file' || waiting?.service !== check.service || hasService(before, check.service)) return []
-  const isFallback = before.files.some(({ name, state }) => name === waiting.file && state === 'last-good')
-  if (!isFallback || kindOf(waiting) !== kindOf(check)) return []
-  return [waiting.option === 'starts-passing' ? 'passing' : 'critical']
 }
 
 const isReported = ({ id }: RunningCheck, { request }: Snapshot): boolean =>
