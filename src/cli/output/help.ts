@@ -7,8 +7,23 @@ import { similarNames } from './similar-names.js'
 import { wrap } from './wrap.js'
 
 const dailyCommands = [
-  ...['agent', 'ready', 'validate', 'plan', 'reload'],
-  ...['status', 'checks', 'maint', 'members', 'explain', 'doctor', 'changes', 'monitor', 'version'],
+  'agent',
+  'ready',
+  'init',
+  'join',
+  'validate',
+  'plan',
+  'reload',
+  'status',
+  'lookup',
+  'checks',
+  'maint',
+  'members',
+  'explain',
+  'doctor',
+  'changes',
+  'monitor',
+  'version',
 ]
 
 const groups = Object.entries({

@@ -49,8 +49,8 @@ t.test('muster -h shows the commands of daily use and one line for each group', 
   t.ok(out.split('\n').length <= 40, 'it is short')
   const listed = [...out.matchAll(/^ {2}(\S+) {2,}\S/gm)].map(([, name]) => name)
   const groups = commands.flatMap(({ name }) => /^(\S+) /.exec(name)?.[1] ?? [])
-  const daily = 'agent ready validate plan reload status checks maint members explain doctor changes monitor version'
-  t.strictSame(listed.toSorted(), [...daily.split(' '), ...new Set(groups)].sort())
+  const daily = 'agent ready init join validate plan reload status lookup checks maint members explain doctor changes'
+  t.strictSame(listed.toSorted(), [...daily.split(' '), 'monitor', 'version', ...new Set(groups)].sort())
   t.match(out, 'muster help -all')
   t.equal((await commandLine([], { width: 80 })).err, out)
   const all = (await commandLine(['help', '-all'])).out
