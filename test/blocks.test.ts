@@ -90,8 +90,14 @@ const lines: BlockValidator = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
 /** Recorded responses. test/reference.test.ts compares these pages with the recordings, which other tests replay. */
+const isRecording = (where: string): boolean => where.startsWith('docs/reference/http/')
 const recorded: BlockValidator = (_, where) =>
-  where.startsWith('docs/reference/http/') ? [] : ['only the reference of the HTTP API is made of recordings']
+  isRecording(where) ? [] : ['only the reference of the HTTP API is made of recordings']
+
+const plainJson: BlockValidator = (block, where) => {
+  JSON.parse(block.text)
+  return configuration('json')(block, where)
+}
 
 /** A language must have a validator here before the docs can use it. */
 const validators: Readonly<Record<string, BlockValidator>> = {
@@ -112,7 +118,7 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   },
   'conf': lines,
   'http': recorded,
-  'json': recorded,
+  'json': (block, where) => (isRecording(where) ? [] : plainJson(block, where)),
   'text': recorded,
   'nginx': testedBy('test/ui/nginx.long.test.ts'),
   'powershell': testedBy('test/packaging/powershell.long.test.ts'),

@@ -86,7 +86,7 @@ export async function bundleTests(entryPoints) {
     // `npm run coverage` would count removed code as covered.
     treeShaking: false,
     // These packages load their own files at run time.
-    external: [...unbundled, 'tap', 'playwright-core', 'protobufjs', '@grpc/grpc-js'],
+    external: [...unbundled, 'tap', 'playwright-core', 'protobufjs', '@grpc/grpc-js', 'vscode-json-languageservice'],
     format: 'esm',
     platform: 'node',
     target: 'node20.19',

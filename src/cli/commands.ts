@@ -36,6 +36,7 @@ const configuration: readonly CommandEntry[] = [
     summary: 'Report how muster handles each key in Consul configuration files',
     load: () => import('./config/check-config.js'),
   },
+  { name: 'schema', summary: 'Print the JSON Schema for editors', load: () => import('./config/schema.js') },
   { name: 'plan', summary: 'Show what a reload would change', load: () => import('./config/plan.js') },
   {
     name: 'reload',

@@ -16,7 +16,7 @@ const withLegacyFields = ['validate', 'plan', 'reload']
 /** Commands without `-format=json`, by reason. */
 const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor', 'template'],
-  'it always prints JSON': ['kv export', 'watch'],
+  'it always prints JSON': ['kv export', 'watch', 'schema'],
   'it prints one word, or input for another program': [
     'keygen',
     'acl translate-rules',

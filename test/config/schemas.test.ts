@@ -25,7 +25,10 @@ interface Schema {
   readonly 'x-deprecated'?: string
 }
 
-const files = fs.readdirSync('schemas').sort()
+const files = fs
+  .readdirSync('schemas')
+  .filter(file => file !== 'muster.schema.json')
+  .sort()
 const schemas = Object.fromEntries(
   files.map(file => [file, JSON.parse(fs.readFileSync(`schemas/${file}`, 'utf8')) as Schema]),
 )
@@ -49,12 +52,13 @@ t.strictSame(files, [
   'watch.schema.json',
 ])
 
-t.test('check.schema.json matches the schema generated from the check kinds', async t => {
-  const { checkSchemaText } = (await import(pathToFileURL(path.resolve('tools/generate.mjs')).href)) as {
-    checkSchemaText: () => Promise<string>
-  }
-  const text = readText('schemas/check.schema.json')
-  t.equal(text, await checkSchemaText(), 'it is out of date: run "node tools/generate.mjs"')
+t.test('the generated schemas match their sources', async t => {
+  const { checkSchemaText, editorSchemaText } = (await import(
+    pathToFileURL(path.resolve('tools/generate.mjs')).href
+  )) as Record<'checkSchemaText' | 'editorSchemaText', () => Promise<string>>
+  const remedy = 'it is out of date: run "node tools/generate.mjs"'
+  t.equal(readText('schemas/check.schema.json'), await checkSchemaText(), remedy)
+  t.equal(readText('schemas/muster.schema.json'), await editorSchemaText(), remedy)
 })
 
 for (const [file, schema] of Object.entries(schemas)) {

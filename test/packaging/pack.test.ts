@@ -20,6 +20,7 @@ t.test('the npm package contains the program and its docs, but no sources, tests
     'dist/muster.js',
     'dist/THIRD-PARTY-LICENSES.txt',
     'schemas/agent.schema.json',
+    'schemas/muster.schema.json',
     'README.md',
     'LICENSE',
   ])

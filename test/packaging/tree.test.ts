@@ -84,6 +84,7 @@ t.test('the packaged muster launcher uses the bundled Node.js, also through a sy
     for (const file of [
       './usr/share/muster/monitoring/alerts.yml',
       './usr/share/muster/schemas/agent.schema.json',
+      './usr/share/muster/schemas/muster.schema.json',
       './usr/lib/systemd/system/muster.service',
       './usr/bin/muster',
     ])

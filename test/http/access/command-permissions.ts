@@ -25,6 +25,7 @@ export const free = [
   'init',
   'join-token generate',
   'keygen',
+  'schema',
   'login',
   // Shows what the token may read. test/cli/lookup.test.ts covers that.
   'lookup',
