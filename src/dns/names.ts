@@ -36,8 +36,12 @@ export type ServiceName = ParsedName & { readonly kind: 'service' }
  */
 export function parseName(labels: readonly string[], type: number, zones: Zones): ParsedName {
   const lower = labels.map(label => label.toLowerCase())
-  if (lower.at(-1) === 'arpa') return { kind: 'reverse', address: reverseAddress(lower) }
   const zone = zoneOf(lower, zones)
+  if (lower.at(-1) === 'arpa') {
+    const address = reverseAddress(lower)
+    // The zone itself may be under `arpa`, as in `consul.home.arpa` (RFC 8375).
+    if (address !== undefined || zone === undefined) return { kind: 'reverse', address }
+  }
   if (zone === undefined) return { kind: 'outside' }
   if (type === recordType.SOA || type === recordType.NS) return { kind: 'apex', zone }
   if (type === recordType.AXFR) return { kind: 'transfer', zone }

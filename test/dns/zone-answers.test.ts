@@ -113,6 +113,27 @@ void t.test('a reverse DNS lookup returns the node or service that has the addre
   })
 })
 
+void t.test('a domain under .arpa has the same DNS names as any other, and reverse lookups still work', async t => {
+  const entries = [
+    { node: 'n', address: '10.0.0.1', service: { id: 'web', name: 'web' } },
+    { node: 'alias', address: 'n.node.consul.home.arpa' },
+  ]
+  for (const settings of [{ domain: 'consul.home.arpa' }, { altDomain: 'consul.home.arpa' }]) {
+    const dns = await startDns(t, { entries, settings })
+    t.strictSame((await dns.query('web.service.consul.home.ARPA')).answers, [
+      'web.service.consul.home.ARPA 0 A 10.0.0.1',
+    ])
+    t.match((await dns.query('alias.node.consul.home.arpa')).answers, [/ CNAME /, / A 10\.0\.0\.1$/])
+    t.match(await dns.query('db.service.consul.home.arpa'), { rcode: 'NXDOMAIN', authorities: [/^consul\.home\.arpa/] })
+  }
+  for (const domain of ['consul.home.arpa', 'arpa']) {
+    const dns = await startDns(t, { entries, settings: { domain } })
+    t.strictSame((await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).answers, [
+      `1.0.0.10.in-addr.arpa 0 PTR n.node.dc1.${domain}`,
+    ])
+  }
+})
+
 void t.test('a node resolves in DNS by its ID or a unique ID prefix', async t => {
   const id = '5f0d9fc2-8f3c-4f6a-9d5a-6f6cf6c1f3a1'
   const dns = await startDns(t, { entries: [{ node: 'n', id, address: '10.0.0.1' }] })
