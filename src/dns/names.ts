@@ -32,7 +32,7 @@ export type ServiceName = ParsedName & { readonly kind: 'service' }
 /**
  * Parses a name as Consul does: strips the zone, then scans the labels from the right for a keyword such as
  * `service`. An optional datacenter follows the keyword and the subject precedes it. `labels` are in their original
- * case. SOA and NS questions refer to the zone whatever precedes it, and SRV questions may omit `service` (RFC 2782).
+ * case. SRV questions may omit `service` (RFC 2782).
  */
 export function parseName(labels: readonly string[], type: number, zones: Zones): ParsedName {
   const lower = labels.map(label => label.toLowerCase())
@@ -43,9 +43,11 @@ export function parseName(labels: readonly string[], type: number, zones: Zones)
     if (address !== undefined || zone === undefined) return { kind: 'reverse', address }
   }
   if (zone === undefined) return { kind: 'outside' }
-  if (type === recordType.SOA || type === recordType.NS) return { kind: 'apex', zone }
   if (type === recordType.AXFR) return { kind: 'transfer', zone }
-  return parseSubject(lower.slice(0, lower.length - zone.split('.').length), type, zone)
+  const belowZone = lower.slice(0, lower.length - zone.split('.').length)
+  // Consul returns the zone's SOA and NS records for any name in it. BIND rejects such an answer.
+  if (belowZone.length === 0 && (type === recordType.SOA || type === recordType.NS)) return { kind: 'apex', zone }
+  return parseSubject(belowZone, type, zone)
 }
 
 function zoneOf(lower: readonly string[], zones: Zones): string | undefined {

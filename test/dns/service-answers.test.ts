@@ -304,7 +304,7 @@ void t.test('every DNS query type gets a CNAME for a service or node whose addre
       { node: 'four', address: 'db.example.com', taggedAddresses: { lan_ipv4: '10.0.0.7' } },
     ],
   })
-  for (const type of ['CNAME', 'MX', 'UNKNOWN_65', 'TXT', 'ANY', 'A', 'AAAA'] as const) {
+  for (const type of ['CNAME', 'MX', 'UNKNOWN_65', 'TXT', 'SOA', 'NS', 'ANY', 'A', 'AAAA'] as const) {
     t.match(
       await dns.query({ name: 'site.service.consul', type, edns: 1232 }),
       {

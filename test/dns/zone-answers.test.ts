@@ -21,9 +21,19 @@ void t.test('an NS answer lists at most three healthy servers, with their addres
   t.equal(ns.answers.length, 3)
   t.equal(ns.additionals.length, 3)
   t.notOk(ns.answers.some(answer => /s2|not a name/.test(answer)))
-  const soa = await dns.query({ name: 'web.service.consul', type: 'SOA' })
+  const soa = await dns.query({ name: 'consul', type: 'SOA' })
   t.strictSame(soa.answers, ['consul 0 SOA ns.consul hostmaster.consul 3600 600 86400 0'])
   t.equal(soa.authorities.length, 3)
+})
+
+void t.test('below the domain, an SOA, NS or TXT question gets no records of another name or type', async t => {
+  const dns = await startDns(t, { entries: [{ ...server(1), service: { id: 'web', name: 'web', tags: ['v1'] } }] })
+  const negative = { aa: true, answers: EmptyArray, authorities: [/^consul 0 SOA /] }
+  for (const type of ['SOA', 'NS', 'TXT'] as const) {
+    for (const labels of ['web.service', 'v1.web.service', '_web._tcp', 'service', 'dc1', 's1.node'])
+      t.match(await dns.query({ name: `${labels}.consul`, type }), { ...negative, rcode: 'NOERROR' }, labels)
+    t.match(await dns.query({ name: 'db.service.consul', type }), { ...negative, rcode: 'NXDOMAIN' }, type)
+  }
 })
 
 void t.test('with no servers in the catalog, an NS query gets an empty answer with the SOA record', async t => {

@@ -190,9 +190,9 @@ function preferred(shared: AnswerContext, service: string, instances: readonly I
   return group.instances
 }
 
-/** Includes TXT, because Consul 1.10 answers a TXT question for a service with its addresses. */
+/** Excludes TXT: Consul 1.10 answers that question with addresses, and BIND rejects such an answer. */
 const answersAddress = (type: number): boolean =>
-  type === recordType.A || type === recordType.AAAA || type === recordType.ANY || type === recordType.TXT
+  type === recordType.A || type === recordType.AAAA || type === recordType.ANY
 
 /**
  * Returns the CNAME for a non-address question about a service whose instances all have host names (RFC 1034, 3.6.2).

@@ -12,7 +12,7 @@ import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 const serversService = 'consul'
 const maxNameServers = 3
 
-/** Answers SOA and NS questions, which get the same answer for any name in the zone. */
+/** Answers SOA and NS questions for the name of the zone. */
 export function answerApex(context: DnsLookupContext, question: ZoneQuestion): AnswerSet {
   const { servers, glue } = nameServers(context, question)
   // The choice of three servers is random, so the answer must not be cached for long.
