@@ -137,6 +137,13 @@ t.test('every code block in the docs passes the validator for its language', asy
     }
 })
 
+t.test('the manual names each BIND option that the comments of the shipped file require', async t => {
+  const manual = fs.readFileSync('docs/finding-services.md', 'utf8')
+  const options = fs.readFileSync('packaging/dns/named.conf', 'utf8').match(/(?<=^\/\/ {3}).*/gm) ?? []
+  t.equal(options.length, 2)
+  for (const option of options) t.ok(manual.includes(`\`${option}\``), option)
+})
+
 t.test('every muster command that the docs mention exists and accepts the flags shown', async t => {
   // That page has certificate names that also start with "muster".
   for (const { name, text } of documents.filter(({ name }) => name !== 'docs/reference/key-derivation.md')) {
