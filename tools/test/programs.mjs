@@ -6,6 +6,7 @@ import path from 'node:path'
 /** Programs that Debian lacks, by the conda-forge environment that provides them. Only long tests may require them. */
 const environments = [
   { name: 'actionlint', programs: ['actionlint', 'shellcheck'], packages: ['actionlint', 'shellcheck'] },
+  { name: 'coredns', programs: ['coredns'], packages: ['coredns'] },
   { name: 'moto', programs: ['moto_server'], packages: ['moto', 'flask', 'flask-cors'] },
   { name: 'kubernetes', programs: ['kube-apiserver', 'kubectl'], packages: ['kubernetes-server', 'kubernetes-client'] },
   { name: 'powershell', programs: ['pwsh'], packages: ['powershell'] },
@@ -41,6 +42,7 @@ export const packages = {
   'iptables': 'iptables',
   'lintian': 'lintian',
   'mke2fs': 'e2fsprogs',
+  'musl-gcc': 'musl-tools',
   'nginx': 'nginx-light',
   'npm': 'npm',
   'openssl': 'openssl',
