@@ -11,7 +11,7 @@ import { readWalSegment, stateRecord, type EntryPosition, type RaftState, type W
  */
 
 /** The etcd versions whose WAL format the tests have appended to. */
-const testedVersions = /^3\.[45]\./
+const testedVersions = /^3\.[456]\./
 
 /** The state that a member's write-ahead log describes. */
 interface WalState {

@@ -54,3 +54,11 @@ void t.test('a recovery does not edit a WAL that is torn, fully committed, or of
     t.strictSame([read(), fs.readdirSync(directory)], [bytes, ['data']], name)
   }
 })
+
+void t.test('a recovery commits the last entries on each tested version of etcd', async t => {
+  for (const version of ['3.4.23', '3.5.16', '3.6.6']) {
+    const { directory, read } = writeLog(t, 3n)
+    await recoverWal(directory, version, new RecordingLog())
+    t.equal(readWalSegment(read()).state?.commit, 5n, version)
+  }
+})
