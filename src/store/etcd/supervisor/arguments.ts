@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { EtcdProcessOptions } from './options.js'
 import { securityArguments, withoutSecurity, type PeerSecurity } from './peers/peer-security.js'
 import type { EtcdStart } from './types.js'
+import { isOlderMinor } from './version.js'
 
 /*
  * Builds the command line and environment of the etcd process that a server runs.
@@ -36,6 +37,12 @@ export const raftTiming = (multiplier: number): { readonly heartbeat: number; re
  * more as corrupt (`maxWALEntrySizeLimit` in `wal/decoder.go`), which makes all of its data unusable.
  */
 export const maxRequestBytes = 10 * 1024 * 1024 - 4096
+
+/**
+ * With its JSON gateway, which muster does not use, a stopping etcd 3.6 waits for its clients to close their watches
+ * (`serve` in `embed/serve.go`). It would be killed before it has transferred its leadership.
+ */
+const noGatewayFlag = '--enable-grpc-gateway=false'
 
 /**
  * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
@@ -78,6 +85,7 @@ export function baseArguments(
     // formation. muster provides the same protection: it promotes a learner only once it has caught up, and checks the
     // quorum before a removal.
     '--strict-reconfig-check=false',
+    ...(isOlderMinor(version, '3.6') ? [] : [noGatewayFlag]),
     // Log to stderr, which is redirected to a file, so that Go panics land in the same file.
     '--logger=zap',
     '--log-outputs=stderr',
@@ -127,7 +135,8 @@ export function initialArguments(
 
 /**
  * Whether a running etcd matches the `desired` flags. Ignores extra listen addresses, initial cluster flags and TLS
- * flags; servers change their TLS settings one at a time.
+ * flags; servers change their TLS settings one at a time. Also ignores the flags that depend on etcd's version, since
+ * the program may have been upgraded while it ran.
  */
 export const hasSameFlags = (running: readonly string[], desired: readonly string[]): boolean =>
   comparableArguments(running) === comparableArguments(desired)
@@ -135,6 +144,7 @@ export const hasSameFlags = (running: readonly string[], desired: readonly strin
 const comparableArguments = (args: readonly string[]): string =>
   withoutSecurity(args)
     .filter(arg => arg.startsWith('--') && !/^--initial-cluster|^--force-new-cluster/.test(arg))
+    .filter(arg => arg !== noGatewayFlag)
     .map(arg => (arg.startsWith('--listen-peer-urls=') ? arg.replace(/,.*/, '') : arg))
     .sort()
     .join('\n')

@@ -30,8 +30,18 @@ const expectedWarnings = new Set([
 /** Matches what a member logs about a removed member that does not know of its removal yet. */
 const removedMemberPattern = /(?:from|of) removed member|remote peer because it was removed/
 
-/** What an encrypted peer port logs when another server checks that it is open. */
-const portCheckWarning = 'rejected connection: EOF'
+/** Messages that are expected only with a certain `error` field. They are matched against {@link lineText}. */
+const expectedErrors: readonly RegExp[] = [
+  // Another server checks that an encrypted peer port is open.
+  /^rejected connection(?: on peer endpoint)?: EOF$/,
+  // A stopping etcd closes its own listeners and connections.
+  /^setting up serving from embedded etcd failed\.: (?:mux: server closed|http: Server closed)$/,
+  /^setting up serving from embedded etcd failed\.: accept .*use of closed network connection$/,
+  /^stopp(?:ing|ed) insecure grpc server due to error: .*use of closed network connection$/,
+  /^rejected connection(?: on peer endpoint)?: .*use of closed network connection$/,
+  // etcd 3.6 can tell the version of its database only after the first write, and retries until then.
+  /^(?:Failed to detect schema version|failed to update storage version): .*missing term information$/,
+]
 
 /** Maximum length of a field. etcd's warning about a slow request quotes the request, which can be huge. */
 const maxFieldLength = 1000
@@ -51,7 +61,7 @@ export function parseLine(text: string): EtcdLine {
   const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: truncateFields(fields) }
   const isExpected =
     expectedWarnings.has(message)
-    || lineText(line) === portCheckWarning
+    || expectedErrors.some(pattern => pattern.test(lineText(line)))
     || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
   return isExpected ? { ...line, level: 'debug' } : line
 }
