@@ -65,7 +65,7 @@ export interface CatalogSummary {
 /**
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
  * never bootstraps). `hasCatalog` (`carries` on the wire) means that it has a catalog to seed the cluster with. Earlier
- * releases send no `catalog`.
+ * releases send no `catalog`. `pendingEtcd` is the version of etcd that a server is trying to start.
  */
 export interface HelloResponse {
   readonly self: AgentInfo
@@ -74,6 +74,7 @@ export interface HelloResponse {
   readonly expect: number
   readonly hasCatalog: boolean
   readonly catalog?: CatalogSummary
+  readonly pendingEtcd?: string
   readonly servers: readonly ServerInfo[]
 }
 
@@ -158,6 +159,7 @@ export const encodeHelloResponse = (response: HelloResponse): object => renameKe
 export function readHelloResponse(body: unknown): HelloResponse {
   const response = new MessageReader(body, 'a handshake response')
   const cluster = response.optionalText('cluster')
+  const pendingEtcd = response.optionalText('pendingEtcd')
   const catalog = response.has('catalog') ? response.object('catalog') : undefined
   return {
     self: readAgent((body as { readonly self: unknown }).self),
@@ -166,6 +168,7 @@ export function readHelloResponse(body: unknown): HelloResponse {
     expect: response.has('expect') ? response.number('expect') : 0,
     hasCatalog: response.has('carries') && response.flag('carries'),
     ...(catalog && { catalog: { records: catalog.number('records'), revision: catalog.number('revision') } }),
+    ...(pendingEtcd !== undefined && { pendingEtcd }),
     servers: response.list('servers', maxServers, readServer),
   }
 }

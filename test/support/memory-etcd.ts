@@ -1,4 +1,10 @@
-import type { EtcdProcess, EtcdStart, EtcdState } from '../../src/store/etcd/supervisor/types.js'
+import type {
+  EtcdProcess,
+  EtcdStart,
+  EtcdState,
+  ReportedVersions,
+  VersionCheck,
+} from '../../src/store/etcd/supervisor/types.js'
 import type { Clock } from '../../src/lib/async/clock.js'
 import { plaintextSecurity, type PeerSecurity } from '../../src/store/etcd/supervisor/peers/peer-security.js'
 import { MusterError } from '../../src/lib/errors.js'
@@ -19,6 +25,10 @@ export interface MemoryDisk {
   /** Set if the data has committed entries that its cluster lacks. */
   hasDiverged?: boolean
   divergedCopies?: readonly string[]
+  /** The version of the installed etcd; 3.4.30 by default. */
+  version?: string
+  /** The cluster's minor version when this member last stopped. */
+  agreedVersion?: string | undefined
 }
 
 /** The committed Raft state and the store of one cluster. */
@@ -28,6 +38,8 @@ export interface MemoryCluster {
   leader: string
   term: number
   index: number
+  /** The minor version that the members have agreed on. */
+  agreedVersion?: string
   readonly store: Store
 }
 
@@ -93,6 +105,17 @@ export class MemoryRaft {
     this.#running.delete(member)
   }
 
+  runningAt(peerUrl: string): MemoryEtcd | undefined {
+    return [...this.#running.values()].find(etcd => etcd.peerUrl === peerUrl)
+  }
+
+  /** Like etcd, it changes only while all members run. */
+  agreedVersion(cluster: MemoryCluster): string | undefined {
+    const [lowest = ''] = cluster.members.map(({ id }) => this.#running.get(id)?.version ?? '').sort()
+    if (lowest !== '') cluster.agreedVersion = lowest.slice(0, 3)
+    return cluster.agreedVersion
+  }
+
   /** Returns the leader as one member sees it, or '' if there is none. */
   leader(cluster: MemoryCluster, member: string): string {
     const voters = cluster.members.filter(({ learner }) => !learner)
@@ -135,7 +158,7 @@ export class MemoryRaft {
 export class MemoryEtcd implements EtcdProcess {
   readonly endpoint: string
   readonly peerUrl: string
-  readonly lastMembers = []
+  readonly version: string
   readonly admin: EtcdAdmin
   /** The mode of each start, in order. */
   readonly starts: EtcdStart['how'][] = []
@@ -146,6 +169,7 @@ export class MemoryEtcd implements EtcdProcess {
   security: EtcdProcess['security'] = { current: plaintextSecurity, target: plaintextSecurity }
   readonly #listeners: ((state: EtcdState) => void)[] = []
   readonly #relocated = new Map<string, string>()
+  #checkVersion: VersionCheck = () => Promise.resolve()
 
   constructor(
     readonly raft: MemoryRaft,
@@ -155,7 +179,16 @@ export class MemoryEtcd implements EtcdProcess {
   ) {
     this.endpoint = `memory://${host}`
     this.peerUrl = `http://${host}:8300`
+    this.version = disk.version ?? '3.4.30'
     this.admin = this.#admin()
+  }
+
+  get lastMembers(): readonly EtcdMember[] {
+    return this.disk.data?.cluster.members ?? []
+  }
+
+  get pendingVersion(): string | undefined {
+    return this.state === 'running' ? undefined : this.version
   }
 
   get hasData(): boolean {
@@ -171,6 +204,7 @@ export class MemoryEtcd implements EtcdProcess {
     })
     if (this.state !== 'starting') throw new MusterError('ETCD_FAILED', 'etcd was stopped while it was starting')
     try {
+      await this.#checkVersion(start, this.version)
       const { member } = this.#open(start)
       this.raft.markRunning(member, this)
       if (start.how === 'restart') this.#throwIfRemoved()
@@ -182,11 +216,24 @@ export class MemoryEtcd implements EtcdProcess {
   }
 
   programVersion(): Promise<string> {
-    return Promise.resolve('3.4.30')
+    return Promise.resolve(this.version)
   }
 
-  clusterVersion(): Promise<string> {
-    return Promise.resolve('3.4')
+  clusterVersion(): Promise<string | undefined> {
+    return Promise.resolve(this.disk.data && this.raft.agreedVersion(this.disk.data.cluster))
+  }
+
+  storedClusterVersion(): Promise<string | undefined> {
+    return Promise.resolve(this.disk.data && this.disk.agreedVersion)
+  }
+
+  async peerVersions(peerUrl: string): Promise<ReportedVersions | undefined> {
+    const peer = this.raft.runningAt(peerUrl)
+    return peer && { version: peer.version, agreed: await peer.clusterVersion() }
+  }
+
+  setVersionCheck(check: VersionCheck): void {
+    this.#checkVersion = check
   }
 
   onState(run: (state: EtcdState) => void): void {
@@ -202,6 +249,7 @@ export class MemoryEtcd implements EtcdProcess {
   kill(): void {
     if (this.disk.data !== undefined) {
       this.#catchUp()
+      if (this.state === 'running') this.disk.agreedVersion = this.raft.agreedVersion(this.disk.data.cluster)
       this.raft.markStopped(this.disk.data.member)
     }
     this.#setState('stopped')
@@ -399,7 +447,7 @@ export class MemoryEtcd implements EtcdProcess {
       raftIndex: index,
       appliedIndex: index,
       revision: revision(index),
-      version: '3.4.30',
+      version: this.version,
       size: 0,
       inUse: 0,
       alarms: [],

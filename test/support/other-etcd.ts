@@ -21,6 +21,19 @@ export async function twoEtcdVersions(): Promise<readonly [EtcdProgram, EtcdProg
   return isOlderMinor(installed.version, other.version) ? [installed, other] : [other, installed]
 }
 
+/** Returns an etcd of this minor version: the one on the PATH, `OTHER_ETCD`, or the package of a Debian release. */
+export async function etcdOfMinor(minor: string): Promise<EtcdProgram | undefined> {
+  for (const program of ['etcd', process.env.OTHER_ETCD ?? 'etcd']) {
+    const version = await etcdVersion(program)
+    if (version.startsWith(`${minor}.`)) return { program, version }
+  }
+  const suite = debianSuites[minor]
+  const program = suite === undefined ? undefined : await fromDebian(suite)
+  return program === undefined ? undefined : { program, version: await etcdVersion(program) }
+}
+
+const debianSuites: Readonly<Record<string, string>> = { '3.4': 'bookworm', '3.5': 'trixie' }
+
 /** Unpacks a suite's etcd into the cache, once, from this machine's Debian mirror. It uses its own apt state. */
 async function fromDebian(suite: string): Promise<string | undefined> {
   const directory = path.resolve('node_modules/.cache/muster', `etcd-${suite}`)

@@ -12,6 +12,7 @@ import { RecentFailures } from '../recent-failures.js'
 import { HistoryCheck } from './join/history-check.js'
 import { Learners } from './join/learners.js'
 import { currentRejection, raftRejection } from './join/raft-rejection.js'
+import { checkOwnVersion } from './join/version-check.js'
 import { localServerStatus } from './member-rpcs.js'
 import { hasCatalogToImport, type MemberContext } from './member-context.js'
 import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-messages.js'
@@ -97,6 +98,7 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
       expect: options.expect,
       hasCatalog: hasCatalogToImport(options),
       catalog: options.singleServerCatalog?.summary ?? { records: 0, revision: 0 },
+      pendingEtcd: etcdProcess.pendingVersion,
     }),
     updatePeerAddresses,
   )
@@ -107,6 +109,7 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
     onPoll,
   })
   const context = createMemberContext(options, group, member)
+  etcdProcess.setVersionCheck((start, version) => checkOwnVersion(context, start, version))
   return {
     serverGroup: group,
     context,

@@ -28,7 +28,7 @@ export interface MemberContext {
   readonly knownServers: KnownLanServers
   /** The state persisted in `servers.json`: cluster ID, bootstrap vote and known servers. */
   readonly record: FormationRecord
-  /** Why the last attempt to bootstrap or join has failed or is waiting, under the key `job`. */
+  /** Why the last attempt to bootstrap or join has failed or is waiting (`job`), or etcd may not start. */
   readonly failures: RecentFailures
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock

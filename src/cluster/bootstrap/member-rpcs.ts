@@ -10,6 +10,7 @@ import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
 import type { PortChecks } from './discovery/port-checks.js'
 import { compareLog } from './join/history-check.js'
+import { checkJoinerVersion } from './join/version-check.js'
 import { runningOriginal } from './join/running-original.js'
 import { cloneError } from '../clone-error.js'
 import { awaitedVoters } from './raft/first-majority.js'
@@ -24,7 +25,7 @@ import { MessageReader } from '../rpc/index.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
-import { isOlderMinor } from '../../store/etcd/supervisor/index.js'
+import { versionConflict } from '../../store/etcd/supervisor/index.js'
 import { readCause } from '../read-cause.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 
@@ -67,9 +68,10 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
     const clusterId = cluster()
     if (clusterId !== undefined) return { cluster: clusterId }
     if (!mayVote()) return encodeVoteResponse({ granted: false, to: '' })
+    const candidate = { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: etcd }
     const conflict = versionConflict(
-      { name: `server ${context.self.name}`, version },
-      { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: etcd },
+      { name: `server ${context.self.name}`, version, isJoining: true },
+      { agreed: undefined, members: [candidate] },
     )
     if (conflict !== undefined) {
       reportConflict(conflict)
@@ -110,11 +112,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     if (rejection !== undefined && errorCode(rejection) === 'ACL_DENIED') throw rejection
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
       checkJoinPermission(await caller.authorize(), server, catalog)
-    const conflict = versionConflict(
-      { name: `server ${server.name}`, version: request.optionalText('etcd') },
-      { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
-    )
-    if (conflict !== undefined) throw conflict
+    await checkJoinerVersion(context, server, request.text('peerUrl'), request.optionalText('etcd'))
     const original = await runningOriginal(context, server.id, request.text('peerUrl'), catalog)
     if (original !== undefined) throw cloneError(server, original)
     if (rejection !== undefined) throw rejection
@@ -199,20 +197,4 @@ export async function localServerStatus({
 /** @throws MusterError STORE_NO_LEADER unless the cluster has a leader, which may be another server */
 function assertClusterHasLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
-}
-
-/** A server or cluster and its etcd version. The version is undefined if an earlier muster release did not send it. */
-interface EtcdVersionOwner {
-  readonly name: string
-  readonly version: string | undefined
-}
-
-/** etcd admits no member that is older than its cluster. Returns the ETCD_VERSION error for such a pair. */
-function versionConflict(joining: EtcdVersionOwner, cluster: EtcdVersionOwner): MusterError | undefined {
-  if (!isOlderMinor(joining.version ?? '', cluster.version ?? '')) return undefined
-  return new MusterError(
-    'ETCD_VERSION',
-    `${joining.name} has etcd ${joining.version} and cannot join ${cluster.name}, which has etcd ${cluster.version}`,
-    { status: 409, hint: 'install the same minor version of etcd on all servers' },
-  )
 }

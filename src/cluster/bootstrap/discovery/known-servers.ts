@@ -25,6 +25,8 @@ export interface HandshakeInfo {
   readonly expect: number
   readonly hasCatalog: boolean
   readonly catalog: CatalogSummary
+  /** The version of etcd that it is trying to start. */
+  readonly pendingEtcd?: string | undefined
 }
 
 export interface KnownLanServersOptions {
@@ -160,6 +162,7 @@ export class KnownLanServers {
       expect: own.expect,
       hasCatalog: own.hasCatalog,
       catalog: own.catalog,
+      ...(own.pendingEtcd !== undefined && { pendingEtcd: own.pendingEtcd }),
       servers: this.list().slice(0, maxServers),
     }
   }

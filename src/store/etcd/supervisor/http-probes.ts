@@ -1,13 +1,16 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { withTimeout } from '../../../lib/async/with-timeout.js'
+import { tryParseObject } from '../../../lib/data/plain-data.js'
 import { readAtMost } from '../../../lib/data/read-at-most.js'
 import { dialRequest, responseTo } from '../../../lib/http/dial-request.js'
 import type { DialTarget } from '../../../lib/net/dial.js'
 import type { EtcdMember } from '../../index.js'
 import type { PeerClientTls } from './peers/peer-credentials.js'
+import type { ReportedVersions } from './types.js'
+import { agreedVersion } from './version.js'
 
 /*
- * Queries etcd's plain HTTP endpoints: `/version` on its client socket and `/members` on its peer port.
+ * Queries etcd's plain HTTP endpoints: `/version` on its client socket, and `/version` and `/members` on a peer port.
  */
 
 /** Maximum response size. */
@@ -26,21 +29,44 @@ export const servesClients = async (socketPath: string, timeout: number): Promis
 
 /** The cluster's minor version; undefined while etcd does not respond or the cluster has not decided on one. */
 export async function clusterVersion(socketPath: string, timeout: number): Promise<string | undefined> {
-  const response = await get({ socketPath }, '/version', timeout)
-  return /"etcdcluster":\s*"(\d+\.\d+)/.exec(response?.body ?? '')?.[1]
+  return (await fetchVersions({ socketPath }, timeout))?.agreed
 }
+
+/** Like {@link queryPeerPort}, for the member's versions. */
+export const queryPeerVersions = (
+  address: PeerAddress,
+  timeout: number,
+  tls?: PeerClientTls,
+): Promise<ReportedVersions | undefined> => fetchVersions(peerTarget(address, tls), timeout)
+
+async function fetchVersions(target: DialTarget, timeout: number): Promise<ReportedVersions | undefined> {
+  const response = await get(target, '/version', timeout)
+  const { etcdserver: version, etcdcluster: cluster } = tryParseObject(response?.body ?? '') ?? {}
+  if (typeof version !== 'string' || typeof cluster !== 'string') return undefined
+  return { version, agreed: agreedVersion(cluster) }
+}
+
+interface PeerAddress {
+  readonly host: string
+  readonly port: number
+}
+
+/** Skips the host name check: the CA's signature proves that the peer is a server of this cluster. */
+const peerTarget = ({ host, port }: PeerAddress, tls: PeerClientTls | undefined): DialTarget => ({
+  host,
+  port,
+  tls: tls && { ...tls, checkServerIdentity: () => undefined },
+})
 
 /**
  * Fetches the member list from etcd's peer port; undefined if it does not respond. Pass `tls` if the port is encrypted.
  */
 export async function queryPeerPort(
-  { host, port }: { readonly host: string; readonly port: number },
+  address: PeerAddress,
   timeout: number,
   tls?: PeerClientTls,
 ): Promise<PeerResponse | undefined> {
-  // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
-  const target = { host, port, tls: tls && { ...tls, checkServerIdentity: () => undefined } }
-  const response = await get(target, '/members', timeout)
+  const response = await get(peerTarget(address, tls), '/members', timeout)
   if (response === undefined) return undefined
   const header = response.headers['x-etcd-cluster-id']
   try {

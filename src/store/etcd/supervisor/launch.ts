@@ -10,7 +10,7 @@ import type { LockedDirectory } from './data/locked-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
 import type { PeerRelocation } from './peers/peer-relocation.js'
-import type { EtcdStart } from './types.js'
+import type { EtcdStart, VersionCheck } from './types.js'
 import { recoverWal } from './data/wal-recovery.js'
 import { spawn } from '../../../lib/process/spawn.js'
 import { systemProcesses } from '../../index.js'
@@ -18,7 +18,7 @@ import { openLogForWriting } from './logs/log-tail.js'
 
 /**
  * Starts etcd on a locked directory that no etcd is using. Rejects with ETCD_FAILED if it cannot start or has no data
- * to start from.
+ * to start from, and with the error of `checkVersion`.
  */
 export async function launchEtcd(
   options: EtcdProcessOptions,
@@ -28,12 +28,14 @@ export async function launchEtcd(
     lockedDirectory,
     relocation,
     credentials,
+    checkVersion,
   }: {
     readonly lockedDirectory: LockedDirectory
     /** Provides the proxy and extra listen URLs that etcd needs if members' addresses have changed. */
     readonly relocation: PeerRelocation
     /** Writes the TLS files for etcd's peer connections. */
     readonly credentials: PeerCredentials
+    readonly checkVersion: VersionCheck
   },
 ): Promise<LaunchedProcess> {
   const { program, directory, log } = options
@@ -44,11 +46,13 @@ export async function launchEtcd(
     throw new MusterError('ETCD_FAILED', `there is no etcd member data in ${directory}`, {
       hint: 'move the directory aside; the server then rejoins its cluster as a new member',
     })
+  const security = credentials.prepare()
+  // The check needs those credentials to query the other members.
+  await checkVersion(start, version)
   const { previousUrls, proxyPort } = await relocation.prepare()
   removeSocket(directory)
   if (start.how === 'force-new-cluster') await recoverWal(directory, version, log)
   lockedDirectory.logParser?.reset()
-  const security = credentials.prepare()
   const args = [
     ...baseArguments(options, security, previousUrls, version),
     ...initialArguments(options, security, start, randomUUID()),

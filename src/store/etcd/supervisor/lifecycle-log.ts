@@ -53,8 +53,9 @@ export class LifecycleLog {
       }
       case 'relaunch-failed': {
         const reason = errorMessage(report.error)
-        this.lastFailure = { reason, hint: report.error instanceof MusterError ? report.error.hint : undefined }
-        this.#failures.log('error', 'etcd cannot be started', reason, { reason })
+        const hint = report.error instanceof MusterError ? report.error.hint : undefined
+        this.lastFailure = { reason, hint }
+        this.#failures.log('error', 'etcd cannot be started', reason, { reason, ...(hint !== undefined && { hint }) })
       }
     }
   }

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
 import { connectError } from '../../../lib/net/connect-error.js'
@@ -5,8 +6,8 @@ import { ensureFolder } from '../../../lib/fs/folder.js'
 import { milliseconds } from '../../../lib/time/duration.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
-import { peerUrlOf } from './arguments.js'
-import { queryPeerPort, clusterVersion } from './http-probes.js'
+import { dataFolder, peerUrlOf } from './arguments.js'
+import { queryPeerPort, queryPeerVersions, clusterVersion } from './http-probes.js'
 import { EtcdSupervisorEffects } from './supervisor-effects.js'
 import { LifecycleLog } from './lifecycle-log.js'
 import { mayStart } from './state-machine/next.js'
@@ -16,6 +17,7 @@ import { afterSnapshotMs, probeTimeoutMs } from './state-machine/timing.js'
 import { committedEntry } from './data/committed-entry.js'
 import { discardEtcdData, divergedCopies, etcdRunningError, hasEtcdData } from './data/data-directory.js'
 import { restartFromSnapshot } from './data/first-revision.js'
+import { storedClusterVersion } from './data/read-database.js'
 import { EtcdProbes } from './etcd-probes.js'
 import { LockedDirectory } from './data/locked-directory.js'
 import { EtcdCompactor } from './data/compactor.js'
@@ -26,7 +28,16 @@ import { PeerCredentials } from './peers/peer-credentials.js'
 import { sameKeys, type PeerSecurity } from './peers/peer-security.js'
 import { PeerRelocation } from './peers/peer-relocation.js'
 import { socketPath } from './socket-path.js'
-import type { CommittedEntry, DiscardOptions, EtcdProcess, EtcdStart, EtcdState, KnownPeer } from './types.js'
+import type {
+  CommittedEntry,
+  DiscardOptions,
+  EtcdProcess,
+  EtcdStart,
+  EtcdState,
+  KnownPeer,
+  ReportedVersions,
+  VersionCheck,
+} from './types.js'
 import { withStartupFallback } from './startup-fallback.js'
 import type { EntryPosition } from './data/wal-records.js'
 import { lastEntry } from './data/wal-recovery.js'
@@ -47,7 +58,6 @@ export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new
 class EtcdSupervisor implements EtcdProcess {
   readonly endpoint: string
   readonly admin: EtcdAdmin
-  readonly programVersion: EtcdProcess['programVersion']
   readonly clusterVersion: EtcdProcess['clusterVersion']
   readonly #options: EtcdProcessOptions
   readonly #directory: string
@@ -57,9 +67,11 @@ class EtcdSupervisor implements EtcdProcess {
   /** Lets etcd reach members whose addresses have changed, through a proxy in the agent. */
   readonly #relocation: PeerRelocation
   readonly #reports: LifecycleLog
+  readonly #effects: EtcdSupervisorEffects
   readonly #runner: SupervisorRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
   #writePauser: PauseWrites = () => Promise.resolve(() => undefined)
+  #versionCheck: VersionCheck = () => Promise.resolve()
   #securityChange: Promise<void> | undefined
   /** Resumes the writes that were paused for a restart. */
   #resumeWrites: (() => void) | undefined
@@ -90,7 +102,7 @@ class EtcdSupervisor implements EtcdProcess {
       isWaitingForQuorum: () => this.state === 'starting',
       startupPosition: () => lockedDirectory.logParser?.startupPosition,
       fetchPeerMembers: () => probes.fetchPeerMembers(),
-      version: () => effects.version,
+      version: () => this.#effects.version,
       directory,
     })
     this.admin = withStreamClosing(admin, { credentials, clock, log })
@@ -106,12 +118,13 @@ class EtcdSupervisor implements EtcdProcess {
       credentials,
       compactor,
     })
-    const effects = new EtcdSupervisorEffects({
+    this.#effects = new EtcdSupervisorEffects({
       options,
       probes,
       lockedDirectory,
       relocation,
       credentials,
+      checkVersion: (start, version) => this.#versionCheck(start, version),
       reports: (this.#reports = new LifecycleLog(log, clock)),
       stateChanged: state => {
         if (state === 'running') this.#reports.lastFailure = undefined
@@ -119,12 +132,11 @@ class EtcdSupervisor implements EtcdProcess {
         for (const listener of this.#listeners) listener(state)
       },
     })
-    this.programVersion = () => effects.programVersion()
     this.clusterVersion = () => clusterVersion(socket.path, probeTimeoutMs)
     this.#members = members
     this.#credentials = credentials
     this.#relocation = relocation
-    this.#runner = new SupervisorRunner(effects, clock)
+    this.#runner = new SupervisorRunner(this.#effects, clock)
   }
 
   get peerUrl(): string {
@@ -142,6 +154,10 @@ class EtcdSupervisor implements EtcdProcess {
   }
   get lastFailure(): EtcdProcess['lastFailure'] {
     return this.#reports.lastFailure
+  }
+  get pendingVersion(): string | undefined {
+    const { version } = this.#effects
+    return this.state === 'running' || version === '' ? undefined : version
   }
   get lastMembers(): readonly KnownPeer[] {
     return this.#members.list
@@ -188,6 +204,24 @@ class EtcdSupervisor implements EtcdProcess {
 
   setWritePauser(pauser: PauseWrites): void {
     this.#writePauser = pauser
+  }
+
+  programVersion(): Promise<string> {
+    return this.#effects.programVersion()
+  }
+
+  setVersionCheck(check: VersionCheck): void {
+    this.#versionCheck = check
+  }
+
+  storedClusterVersion(): Promise<string | undefined> {
+    return storedClusterVersion(join(dataFolder(this.#directory), 'member', 'snap', 'db'))
+  }
+
+  async peerVersions(peerUrl: string): Promise<ReportedVersions | undefined> {
+    const target = parseHostPort(peerUrl.replace(/^https?:\/\//, ''), 0)
+    const tls = peerUrl.startsWith('https:') ? this.#credentials.clientTls : undefined
+    return target === undefined ? undefined : queryPeerVersions(target, probeTimeoutMs, tls)
   }
 
   async isPeerReachable(address: string): Promise<boolean> {

@@ -15,7 +15,7 @@ import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
 import { plaintextSecurity } from './peers/peer-security.js'
 import type { PeerRelocation } from './peers/peer-relocation.js'
-import type { EtcdStart, EtcdState } from './types.js'
+import type { EtcdStart, EtcdState, VersionCheck } from './types.js'
 import { etcdVersion } from './version.js'
 
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
@@ -28,6 +28,7 @@ export interface SupervisorEffectsDeps {
   /** Connects members whose addresses have changed. */
   readonly relocation: PeerRelocation
   readonly credentials: PeerCredentials
+  readonly checkVersion: VersionCheck
   readonly reports: LifecycleLog
   /** Called with each new state, after the metrics are updated. */
   readonly stateChanged: (state: EtcdState) => void

@@ -36,13 +36,22 @@ export interface EtcdProcess {
   readonly admin: EtcdAdmin
   /**
    * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD,
-   * ETCD_LOCKED (another agent uses the directory), ETCD_REMOVED or ETCD_FAILED.
+   * ETCD_LOCKED (another agent uses the directory), ETCD_REMOVED, ETCD_VERSION or ETCD_FAILED. A `restart` with a
+   * version conflict resolves without a process instead, and is retried: the other servers may be upgraded next.
    */
   start(start: EtcdStart): Promise<void>
   /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
   programVersion(): Promise<string>
   /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
   clusterVersion(): Promise<string | undefined>
+  /** The cluster's minor version according to this member's data. Works while etcd is stopped. */
+  storedClusterVersion(): Promise<string | undefined>
+  /** The version that this server is trying to start. Undefined while etcd serves clients, and before any attempt. */
+  readonly pendingVersion: string | undefined
+  /** Queries the etcd at a peer URL; undefined if it does not respond. */
+  peerVersions(peerUrl: string): Promise<ReportedVersions | undefined>
+  /** Registers the function that must approve each launch of the program, including automatic restarts. */
+  setVersionCheck(check: VersionCheck): void
   onState(listener: (state: EtcdState) => void): void
   stop(): Promise<void>
   /**
@@ -80,6 +89,15 @@ export interface EtcdProcess {
    * while stopped.
    */
   discardData(options?: DiscardOptions): void
+}
+
+/** Rejects with ETCD_VERSION if etcd must not start in this version. */
+export type VersionCheck = (start: EtcdStart, version: string) => Promise<void>
+
+/** The version of a running member, and the minor version that its cluster has agreed on. */
+export interface ReportedVersions {
+  readonly version: string
+  readonly agreed: string | undefined
 }
 
 /** A committed Raft entry. Members with the same history have the same `digest` at each index. */

@@ -2,7 +2,7 @@ import { MusterError, errorCode } from '../../../lib/errors.js'
 import { runProcess } from '../../../lib/process/process.js'
 
 /** The first version with learners, which joining a cluster relies on. */
-const minVersion = '3.4'
+export const minVersion = '3.4'
 /** Timeout for `etcd --version`, long enough for a cold disk. */
 const versionTimeoutMs = 10_000
 
@@ -55,4 +55,13 @@ export function isOlderMinor(version: string, than: string): boolean {
     return Number(major) * 1000 + Number(minor)
   }
   return rank(version) < rank(than)
+}
+
+/**
+ * Returns the minor version of a cluster version that etcd reports or stores, such as `3.5` for `3.5.0`. Undefined
+ * while the cluster has not agreed on one, which etcd shows as `not_decided` or `3.0.0`.
+ */
+export function agreedVersion(text: string | undefined): string | undefined {
+  const minor = /^\d+\.\d+/.exec(text ?? '')?.[0]
+  return minor === undefined || isOlderMinor(minor, minVersion) ? undefined : minor
 }

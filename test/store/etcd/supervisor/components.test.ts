@@ -85,6 +85,7 @@ void t.test(
         [`--${prefix}peer-skip-client-san-verification`],
       )
       t.equal(args.includes('--enable-grpc-gateway=false'), version !== '3.5.30')
+      t.equal(args.join().includes('--experimental-'), prefix !== '', 'etcd 3.7 rejects such flags')
       t.ok(hasSameFlags(args, encrypted), `an etcd that was started as ${version} is adopted`)
     }
     t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))

@@ -3,7 +3,7 @@ import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { dataFolder } from '../arguments.js'
 import type { CommittedEntry } from '../types.js'
-import { appliedIndex } from './applied-index.js'
+import { appliedIndex } from './read-database.js'
 import { crc32c, readFields, readFrame, recordTypes, type Frame } from './wal-records.js'
 
 /** A segment has 64 MB. Reading it in parts lets the agent serve requests in between. */

@@ -1,3 +1,4 @@
+import { errorCode } from '../../../../lib/errors.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart } from '../types.js'
 import { causeOfExit } from './causes.js'
@@ -66,7 +67,18 @@ export const updatingPeerUrl: PhaseHandlers<'updating-peer-url'> = {
 
 export const launching: PhaseHandlers<'launching'> = {
   'launched': (current, { child }) => probe(current, { kind: 'booting', child }, { about: 'booting', child }),
-  'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'action-failed': (current, { error }) => {
+    if (current.phase.start.how !== 'restart' || errorCode(error) !== 'ETCD_VERSION')
+      return failStart(current, { why: 'error', error })
+    // The agent must keep running: servers that are upgraded together learn each other's versions from their agents.
+    return moveTo(
+      current,
+      { kind: 'backing-off', reportedState: 'restarting', backOffMs: backOff.firstMs },
+      { do: 'report', report: { what: 'relaunch-failed', error } },
+      { do: 'start-timer', ms: backOff.maxMs },
+      { do: 'finish-start-call', failure: undefined },
+    )
+  },
   'stop': current => cancel(current, []),
 }
 

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { appliedIndex } from '../../../../../src/store/etcd/supervisor/data/applied-index.js'
+import { appliedIndex } from '../../../../../src/store/etcd/supervisor/data/read-database.js'
 import { crc32c, readWalSegment, stateRecord } from '../../../../../src/store/etcd/supervisor/data/wal-records.js'
 import { commitWholeLog, recoverWal, lastEntry } from '../../../../../src/store/etcd/supervisor/data/wal-recovery.js'
 import { milliseconds } from '../../../../../src/lib/time/duration.js'

@@ -1,5 +1,6 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import { endianness } from 'node:os'
+import { agreedVersion } from '../version.js'
 import { fnv1a, leafHeader, pageFlags, pageHeader } from './seed-database.js'
 
 /** Offsets in a meta page of bbolt, etcd's database. */
@@ -14,24 +15,33 @@ const limits = { depth: 8, pages: 256 } as const
  * `meta`), or 0 if it cannot be read.
  */
 export async function appliedIndex(file: string): Promise<number> {
-  if (endianness() !== 'LE') return 0
+  const value = await readValue(file, 'meta', 'consistent_index')
+  return value?.length === 8 ? Number(value.readBigUInt64BE()) : 0
+}
+
+/** Returns the minor version that the cluster had agreed on when this database was last written, if it can be read. */
+export const storedClusterVersion = async (file: string): Promise<string | undefined> =>
+  agreedVersion((await readValue(file, 'cluster', 'clusterVersion'))?.toString())
+
+async function readValue(file: string, bucketName: string, key: string): Promise<Buffer | undefined> {
+  if (endianness() !== 'LE') return undefined
   let handle: FileHandle | undefined
   try {
     handle = await open(file)
-    return await readIndex(handle)
+    return await findInBucket(handle, bucketName, key)
   } catch {
     // etcd reports a missing or damaged database when it starts.
-    return 0
+    return undefined
   } finally {
     await handle?.close()
   }
 }
 
-async function readIndex(handle: FileHandle): Promise<number> {
+async function findInBucket(handle: FileHandle, bucketName: string, key: string): Promise<Buffer | undefined> {
   const read = async (at: number, size: number): Promise<Buffer> =>
     (await handle.read(Buffer.alloc(size), 0, size, at)).buffer
   const first = await read(0, meta.end)
-  if (!isValid(first)) return 0
+  if (!isValid(first)) return undefined
   const pageSize = first.readUInt32LE(meta.pageSize)
   const second = await read(pageSize, meta.end)
   const isSecondNewer =
@@ -41,11 +51,10 @@ async function readIndex(handle: FileHandle): Promise<number> {
     return read(Number(id) * pageSize, Math.min(1 + overflow, limits.pages) * pageSize)
   }
   const root = await readPage((isSecondNewer ? second : first).readBigUInt64LE(meta.root))
-  const bucket = await find(root, 'meta', readPage)
-  if (bucket === undefined) return 0
+  const bucket = await find(root, bucketName, readPage)
+  if (bucket === undefined) return undefined
   const id = bucket.readBigUInt64LE()
-  const value = await find(id === 0n ? bucket.subarray(bucketHeader) : await readPage(id), 'consistent_index', readPage)
-  return Number(value?.readBigUInt64BE() ?? 0)
+  return find(id === 0n ? bucket.subarray(bucketHeader) : await readPage(id), key, readPage)
 }
 
 const isValid = (page: Buffer): boolean =>
