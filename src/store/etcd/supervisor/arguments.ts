@@ -17,6 +17,9 @@ export const socketName = 'client:0'
  */
 export const dataFolder = (directory: string): string => join(directory, 'data')
 
+/** Returns the path of the member's bbolt database. */
+export const databaseFile = (directory: string): string => join(dataFolder(directory), 'member', 'snap', 'db')
+
 /** Returns `http://ip:port`, or `https://` if peer traffic is encrypted. IPv6 addresses are bracketed. */
 export const peerUrlOf = (address: string, port: number, encrypted: boolean): string =>
   `${encrypted ? 'https' : 'http'}://${hostPort(address, port)}`
@@ -134,6 +137,13 @@ export function initialArguments(
 }
 
 /**
+ * Returns the flags for a database that lists this many learners. etcd 3.5 before 3.5.20 does not store the promotion
+ * of a learner there. etcd 3.6 repairs that while it replays its log, but first exits if it finds more than one.
+ */
+export const learnerArguments = (storedLearners: number, version: string): readonly string[] =>
+  storedLearners > 1 && !isOlderMinor(version, '3.6') ? [`--max-learners=${storedLearners}`] : []
+
+/**
  * Whether a running etcd matches the `desired` flags. Ignores extra listen addresses, initial cluster flags and TLS
  * flags; servers change their TLS settings one at a time. Also ignores the flags that depend on etcd's version, since
  * the program may have been upgraded while it ran.
@@ -144,7 +154,7 @@ export const hasSameFlags = (running: readonly string[], desired: readonly strin
 const comparableArguments = (args: readonly string[]): string =>
   withoutSecurity(args)
     .filter(arg => arg.startsWith('--') && !/^--initial-cluster|^--force-new-cluster/.test(arg))
-    .filter(arg => arg !== noGatewayFlag)
+    .filter(arg => arg !== noGatewayFlag && !arg.startsWith('--max-learners='))
     .map(arg => (arg.startsWith('--listen-peer-urls=') ? arg.replace(/,.*/, '') : arg))
     .sort()
     .join('\n')

@@ -2,10 +2,11 @@ import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { closeSync } from 'node:fs'
 import { MusterError } from '../../../lib/errors.js'
-import { etcdEnvironment, initialArguments, baseArguments } from './arguments.js'
+import { databaseFile, etcdEnvironment, initialArguments, learnerArguments, baseArguments } from './arguments.js'
 import type { LaunchedProcess, ProcessExit } from './state-machine/runner.js'
 import { hasEtcdData, removeSocket } from './data/data-directory.js'
 import { prepareDatabase } from './data/first-revision.js'
+import { storedLearners } from './data/read-database.js'
 import type { LockedDirectory } from './data/locked-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
@@ -56,6 +57,7 @@ export async function launchEtcd(
   const args = [
     ...baseArguments(options, security, previousUrls, version),
     ...initialArguments(options, security, start, randomUUID()),
+    ...learnerArguments(await storedLearners(databaseFile(directory)), version),
   ]
   const machine = { architecture: process.arch, cores: availableParallelism() }
   return runEtcd(program, args, directory, etcdEnvironment(process.env, proxyPort, machine))

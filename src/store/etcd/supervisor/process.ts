@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
 import { connectError } from '../../../lib/net/connect-error.js'
@@ -6,7 +5,7 @@ import { ensureFolder } from '../../../lib/fs/folder.js'
 import { milliseconds } from '../../../lib/time/duration.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
-import { dataFolder, peerUrlOf } from './arguments.js'
+import { databaseFile, peerUrlOf } from './arguments.js'
 import { queryPeerPort, queryPeerVersions, clusterVersion } from './http-probes.js'
 import { EtcdSupervisorEffects } from './supervisor-effects.js'
 import { LifecycleLog } from './lifecycle-log.js'
@@ -215,7 +214,7 @@ class EtcdSupervisor implements EtcdProcess {
   }
 
   storedClusterVersion(): Promise<string | undefined> {
-    return storedClusterVersion(join(dataFolder(this.#directory), 'member', 'snap', 'db'))
+    return storedClusterVersion(databaseFile(this.#directory))
   }
 
   async peerVersions(peerUrl: string): Promise<ReportedVersions | undefined> {

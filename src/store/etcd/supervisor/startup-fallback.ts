@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs'
-import { join } from 'node:path'
 import { revision, type EtcdAdmin, type EtcdStatus } from '../../index.js'
-import { dataFolder } from './arguments.js'
+import { databaseFile } from './arguments.js'
 import type { PeerResponse } from './http-probes.js'
 
 /** A member's Raft log position, as it logs when starting from its data. */
@@ -63,7 +62,7 @@ async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
   const startupPosition = waiting.startupPosition()
   const response = await waiting.fetchPeerMembers()
   if (startupPosition === undefined || response === undefined || !waiting.isWaitingForQuorum()) return undefined
-  const size = sizeOf(join(dataFolder(waiting.directory), 'member', 'snap', 'db'))
+  const size = sizeOf(databaseFile(waiting.directory))
   return {
     member: startupPosition.member,
     cluster: response.cluster,

@@ -1,5 +1,7 @@
 import t from 'tap'
 import { MusterError } from '../../../../src/lib/errors.js'
+import { databaseFile, hasSameFlags, learnerArguments } from '../../../../src/store/etcd/supervisor/arguments.js'
+import { storedLearners } from '../../../../src/store/etcd/supervisor/data/read-database.js'
 import { until } from '../../../support/until.js'
 import { identityBy, livingPid, openChild } from './support/child.js'
 
@@ -33,4 +35,16 @@ void t.test('a version conflict prevents every launch, and fails every start exc
   t.equal(etcd.state, 'restarting')
   t.strictSame(etcd.lastFailure, { reason: conflict.message, hint: conflict.hint })
   t.equal(livingPid(directory), undefined)
+})
+
+void t.test('etcd 3.6 is allowed as many learners as its database lists', async t => {
+  const { process: etcd, directory, address } = await openChild(t, { raftMultiplier: 1 })
+  await etcd.start({ how: 'bootstrap' })
+  await until('etcd adds a learner', () => etcd.admin.addLearner([`http://${address}:2381`]))
+  await etcd.stop()
+  t.equal(await storedLearners(databaseFile(directory)), 1)
+  t.strictSame(learnerArguments(1, '3.6.6'), [])
+  t.strictSame(learnerArguments(2, '3.5.16'), [])
+  t.strictSame(learnerArguments(2, '3.6.6'), ['--max-learners=2'])
+  t.ok(hasSameFlags(learnerArguments(2, '3.6.6'), []), 'the next agent adopts that etcd')
 })

@@ -1,5 +1,6 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import { endianness } from 'node:os'
+import { tryParseObject } from '../../../../lib/data/plain-data.js'
 import { agreedVersion } from '../version.js'
 import { fnv1a, leafHeader, pageFlags, pageHeader } from './seed-database.js'
 
@@ -8,36 +9,45 @@ const meta = { pageSize: 24, root: 32, transaction: 64, checksum: 72, end: 80 } 
 /** A bucket starts with its root page and a sequence. If the root is 0, the page itself follows. */
 const bucketHeader = 16
 /** Limits that only a damaged database exceeds. */
-const limits = { depth: 8, pages: 256 } as const
+const limits = { treePages: 64, pages: 256 } as const
 
 /**
  * Returns the index of the last Raft entry that etcd has applied to a database (`consistent_index` in the bucket
  * `meta`), or 0 if it cannot be read.
  */
 export async function appliedIndex(file: string): Promise<number> {
-  const value = await readValue(file, 'meta', 'consistent_index')
+  const value = (await readBucket(file, 'meta')).get('consistent_index')
   return value?.length === 8 ? Number(value.readBigUInt64BE()) : 0
 }
 
 /** Returns the minor version that the cluster had agreed on when this database was last written, if it can be read. */
 export const storedClusterVersion = async (file: string): Promise<string | undefined> =>
-  agreedVersion((await readValue(file, 'cluster', 'clusterVersion'))?.toString())
+  agreedVersion((await readBucket(file, 'cluster')).get('clusterVersion')?.toString())
 
-async function readValue(file: string, bucketName: string, key: string): Promise<Buffer | undefined> {
-  if (endianness() !== 'LE') return undefined
+/** Returns how many members a database lists as learners. */
+export async function storedLearners(file: string): Promise<number> {
+  const members = [...(await readBucket(file, 'members')).values()]
+  return members.filter(member => tryParseObject(member.toString())?.isLearner === true).length
+}
+
+type Entries = ReadonlyMap<string, Buffer>
+
+/** Reads a small bucket with ASCII keys. The result is empty if that fails. */
+async function readBucket(file: string, name: string): Promise<Entries> {
+  if (endianness() !== 'LE') return new Map()
   let handle: FileHandle | undefined
   try {
     handle = await open(file)
-    return await findInBucket(handle, bucketName, key)
+    return (await findBucket(handle, name)) ?? new Map()
   } catch {
     // etcd reports a missing or damaged database when it starts.
-    return undefined
+    return new Map()
   } finally {
     await handle?.close()
   }
 }
 
-async function findInBucket(handle: FileHandle, bucketName: string, key: string): Promise<Buffer | undefined> {
+async function findBucket(handle: FileHandle, name: string): Promise<Entries | undefined> {
   const read = async (at: number, size: number): Promise<Buffer> =>
     (await handle.read(Buffer.alloc(size), 0, size, at)).buffer
   const first = await read(0, meta.end)
@@ -51,27 +61,28 @@ async function findInBucket(handle: FileHandle, bucketName: string, key: string)
     return read(Number(id) * pageSize, Math.min(1 + overflow, limits.pages) * pageSize)
   }
   const root = await readPage((isSecondNewer ? second : first).readBigUInt64LE(meta.root))
-  const bucket = await find(root, bucketName, readPage)
+  const bucket = (await entriesOf(root, readPage)).get(name)
   if (bucket === undefined) return undefined
   const id = bucket.readBigUInt64LE()
-  return find(id === 0n ? bucket.subarray(bucketHeader) : await readPage(id), key, readPage)
+  return entriesOf(id === 0n ? bucket.subarray(bucketHeader) : await readPage(id), readPage)
 }
 
 const isValid = (page: Buffer): boolean =>
   fnv1a(page.subarray(pageHeader, meta.checksum)) === page.readBigUInt64LE(meta.checksum)
 
-/** Returns the value of an ASCII key in the tree that starts at `root`. */
-async function find(root: Buffer, key: string, readPage: (id: bigint) => Promise<Buffer>): Promise<Buffer | undefined> {
-  let page = root
-  for (let depth = 0; depth < limits.depth; depth++) {
+/** Returns the entries of the tree that starts at `root`. */
+async function entriesOf(root: Buffer, readPage: (id: bigint) => Promise<Buffer>): Promise<Entries> {
+  const entries = new Map<string, Buffer>()
+  const pages = [root]
+  for (const page of pages) {
     const isLeaf = page.readUInt16LE(8) === pageFlags.leaf
-    const elements = Array.from({ length: page.readUInt16LE(10) }, (_, i) => elementOf(page, i, isLeaf))
-    if (isLeaf) return elements.find(one => one.key === key)?.value
-    const child = elements.findLast(one => one.key <= key)
-    if (child === undefined) return undefined
-    page = await readPage(child.value.readBigUInt64LE())
+    for (let index = 0; index < page.readUInt16LE(10); index++) {
+      const { key, value } = elementOf(page, index, isLeaf)
+      if (isLeaf) entries.set(key, value)
+      else if (pages.length < limits.treePages) pages.push(await readPage(value.readBigUInt64LE()))
+    }
   }
-  return undefined
+  return entries
 }
 
 /** A leaf element is flags, offset, key size and value size. A branch element is offset, key size and a page ID. */
