@@ -7,6 +7,7 @@ import {
   type AgentInfo,
 } from '../../src/catalog/index.js'
 import type { Settings } from '../../src/config/index.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { hours } from '../../src/lib/time/duration.js'
 import { addJoinToken, addMember, newMachine, tryEnroll } from '../acl/store/enrollments.js'
 import { addToken } from '../acl/store/requests.js'
@@ -63,6 +64,25 @@ void t.test('a server that has joined Raft again before its removal was recorded
   Object.assign(membership, { operator: { removePeer } })
   t.equal((await call('DELETE', `/v1/operator/machine/${server.name}`)).status, 200)
   t.strictSame(wasRecorded, [false, true])
+})
+
+void t.test('a server is not reported as removed while it may be a voter without a name', async t => {
+  const { catalog, membership, call } = await serveAcl(t, {
+    engine: 'etcd',
+    acl: { ...settingsWith().acl, enabled: true },
+  })
+  await catalog.execute(memberAlive({ info: server, tags: {} }))
+  const unidentified = new MusterError('CLUSTER_UNIDENTIFIED_PEER', 'cannot tell', { status: 409 })
+  let isInRaft = false
+  const removePeer = async () => {
+    if (!isInRaft) throw unidentified
+    isInRaft = false
+  }
+  Object.assign(membership, { operator: { removePeer } })
+  t.equal((await call('DELETE', `/v1/operator/machine/${server.name}`)).status, 409)
+  t.equal(catalog.members.get(server.id)?.state, 'alive')
+  isInRaft = true
+  t.equal((await call('DELETE', `/v1/operator/machine/${server.name}`)).status, 200, 'another voter has no name')
 })
 
 void t.test('removing a node of a restored snapshot ends the wait for it', async t => {

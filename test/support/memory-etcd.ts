@@ -167,6 +167,8 @@ export class MemoryEtcd implements EtcdProcess {
   state: EtcdState = 'stopped'
   isDamaged = false
   security: EtcdProcess['security'] = { current: plaintextSecurity, target: plaintextSecurity }
+  /** The node IDs of the members that this etcd lists without a name. */
+  readonly hiddenNames = new Set<string>()
   readonly #listeners: ((state: EtcdState) => void)[] = []
   readonly #relocated = new Map<string, string>()
   #checkVersion: VersionCheck = () => Promise.resolve()
@@ -384,7 +386,8 @@ export class MemoryEtcd implements EtcdProcess {
       },
       members: async linearizable => {
         await Promise.resolve()
-        return this.#requireRunning(linearizable).cluster.members
+        const { members } = this.#requireRunning(linearizable).cluster
+        return members.map(one => (this.hiddenNames.has(one.name) ? { ...one, name: '' } : one))
       },
       addLearner: async peerUrls => {
         const member: EtcdMember = { id: this.raft.newId(), name: '', peerUrls, learner: true }

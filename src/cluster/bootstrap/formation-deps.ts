@@ -3,6 +3,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
+import type { EtcdAdmin } from '../../store/index.js'
 import { Autopilot } from './autopilot/index.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { voterClusterOf } from './formation-record.js'
@@ -19,6 +20,7 @@ import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-
 import type { FormationOptions } from './options.js'
 import { LocalEtcdMember } from './raft/local-member.js'
 import { RaftOperator } from './raft/raft-operator.js'
+import { serversInCatalog, withVoterNames } from './raft/voter-names.js'
 import { ClusterSearch } from './discovery/cluster-search.js'
 import { PeerSecurityUpdater } from './encryption/peer-security-updater.js'
 
@@ -102,13 +104,15 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
     }),
     updatePeerAddresses,
   )
+  const servers = () => [...group.knownServers.list(), ...serversInCatalog(options.catalog)]
+  const admin = withVoterNames(etcdProcess.admin, servers)
   const member = new LocalEtcdMember({
-    admin: etcdProcess.admin,
+    admin,
     clock,
     knownServer: id => group.knownServers.get(id),
     onPoll,
   })
-  const context = createMemberContext(options, group, member)
+  const context = createMemberContext(options, group, admin, member)
   etcdProcess.setVersionCheck((start, version) => checkOwnVersion(context, start, version))
   return {
     serverGroup: group,
@@ -124,13 +128,14 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
 const createMemberContext = (
   options: FormationOptions,
   group: ServerGroup,
+  admin: EtcdAdmin,
   member: LocalEtcdMember,
 ): MemberContext => ({
   self: options.self,
   expect: options.expect,
   files: group.files,
   etcdProcess: options.etcdProcess,
-  admin: options.etcdProcess.admin,
+  admin,
   member,
   knownServers: group.knownServers,
   record: group.record,

@@ -22,6 +22,7 @@ export interface MemberContext {
   readonly files: FormationFiles
   /** The local etcd process. */
   readonly etcdProcess: EtcdProcess
+  /** Lists every voter with a name; see `raft/voter-names.ts`. */
   readonly admin: EtcdAdmin
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember

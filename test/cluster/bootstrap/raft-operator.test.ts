@@ -81,3 +81,38 @@ void t.test('neither the only voter nor one that the remaining majority needs is
     code: 'CLUSTER_LAST_SERVER',
   })
 })
+
+void t.test('a voter that etcd lists without a name is counted, and removed by its node ID', async t => {
+  const [world, leader, follower, gone] = await calmCluster()
+  for (const { id } of [follower, gone]) leader.etcd.hiddenNames.add(id)
+  const { operator } = leader.formation
+  t.strictSame(await listed(world, leader), expected(leader, follower, gone))
+  await gone.kill()
+  await world.clock.advance(5000)
+  t.match(await world.settle(operator.health()), { healthy: false, failureTolerance: 0 })
+  await world.settle(operator.removePeer({ id: gone.id }))
+  t.equal(world.raft.clusters[0]?.members.length, 2)
+})
+
+void t.test('a voter that no server is known for is counted, and fails a removal that may mean it', async t => {
+  for (const by of [{ id: 'e999' }, { address: '10.0.0.9:8300' }]) {
+    const [world, leader] = await calmCluster()
+    const { operator } = leader.formation
+    const unnamed = { id: 'e999', name: '', peerUrls: ['http://10.0.0.9:8300'], learner: false }
+    for (const cluster of world.raft.clusters) world.raft.commitMembers(cluster, [...cluster.members, unnamed])
+    t.match(await world.settle(operator.health()), { failureTolerance: 0, servers: { length: 4 } })
+    const rejection = { code: 'CLUSTER_UNIDENTIFIED_PEER', hint: 'remove-peer -id=e999' }
+    await t.rejects(world.settle(operator.removePeer({ id: 'other' })), rejection)
+    await t.rejects(world.settle(leader.formation.remove('other')), rejection)
+    await world.settle(operator.removePeer(by))
+    t.equal(world.raft.clusters[0]?.members.length, 3)
+    t.equal(await world.settle(leader.formation.remove('other')), false)
+  }
+})
+
+void t.test('a learner that has never started is removed by its address', async t => {
+  const [world, leader] = await calmCluster()
+  await leader.etcd.admin.addLearner(['http://10.0.0.9:8300'])
+  await world.settle(leader.formation.operator.removePeer({ address: '10.0.0.9:8300' }))
+  t.equal(world.raft.clusters[0]?.members.length, 3)
+})

@@ -12,7 +12,7 @@ export interface AutopilotOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly configurationStore: ConfigurationStore
-  /** Returns the Raft members. `id` is a node ID, or '' for a member whose etcd has never started. */
+  /** Returns the Raft members. `id` is a node ID, or '' for a learner whose etcd has never started. */
   readonly servers: () => readonly RaftServer[]
   /** Returns a server's description by node ID. */
   readonly knownServer: (id: string) => ServerInfo | undefined

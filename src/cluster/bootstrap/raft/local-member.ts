@@ -19,7 +19,7 @@ const readMembersEvery = 4
 
 /**
  * Caches the Raft state as the local etcd sees it. Polls every second, or every 250 ms during changes. An etcd member's
- * `name` is its server's node ID, or '' until its etcd has started for the first time.
+ * `name` is its server's node ID, or '' for a learner whose etcd has never started.
  */
 export class LocalEtcdMember {
   readonly #options: LocalEtcdMemberOptions
@@ -69,6 +69,11 @@ export class LocalEtcdMember {
   /** Raft addresses of the voters. */
   peers(): readonly string[] {
     return this.#members.filter(({ learner }) => !learner).map(member => this.#address(member))
+  }
+
+  /** Returns the member that {@link raftServers} lists with this address. */
+  memberAt(address: string): EtcdMember | undefined {
+    return this.#members.find(member => this.#address(member) === address)
   }
 
   /** Returns the voters and learners, sorted by name. */

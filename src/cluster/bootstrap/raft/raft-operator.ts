@@ -1,7 +1,7 @@
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
-import type { EtcdAdmin } from '../../../store/index.js'
+import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import {
   effectiveConfiguration,
   quorum,
@@ -17,11 +17,12 @@ import type {
   RaftServer,
   ServerHealth,
 } from '../../types.js'
-import { lanAddress } from '../../addresses.js'
+import { lanAddress, peerAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, maxServers } from '../../server-messages.js'
 import type { LocalEtcdMember } from './local-member.js'
 import { unknownPeer } from './unknown-peer.js'
+import { isUnidentified } from './voter-names.js'
 import { isMemberStatus } from '../../../catalog/index.js'
 import type { RecordRaftChange } from '../types.js'
 import type { Cause } from '../../../model/changes.js'
@@ -64,21 +65,45 @@ export class RaftOperator implements ClusterOperator {
   async removePeer(by: { readonly id: string } | { readonly address: string }, cause: Cause = {}): Promise<void> {
     await this.#catchUp()
     const { member } = this.#options
-    const peer = member.raftServers().find(server => ('id' in by ? server.id === by.id : server.address === by.address))
+    const target = 'id' in by ? this.#memberOf(by.id) : member.memberAt(by.address)
     const description = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
-    if (peer === undefined) throw unknownPeer(description)
-    await this.remove(peer.id, cause)
+    if (target === undefined) throw unknownPeer(description)
+    await this.#remove(target, cause)
     await member.refresh()
   }
 
   /**
    * Removes a server from Raft, transferring leadership first if it is the leader. Returns false if it is not a member.
+   * Rejects with CLUSTER_UNIDENTIFIED_PEER if that is not certain.
    */
   async remove(id: string, cause: Cause = {}): Promise<boolean> {
+    await this.#options.member.refresh()
+    const target = this.#memberOf(id)
+    if (target !== undefined) await this.#remove(target, cause)
+    return target !== undefined
+  }
+
+  /** @throws MusterError CLUSTER_UNIDENTIFIED_PEER if no member has this node ID, but a voter may be that server */
+  #memberOf(id: string): EtcdMember | undefined {
+    if (id === '') return undefined
+    const { members } = this.#options.member
+    const found = members.find(({ name }) => name === id)
+    const unidentified = members.find(isUnidentified)
+    if (found !== undefined || unidentified === undefined) return found
+    const address = peerAddress(unidentified.peerUrls[0] ?? '')
+    throw new MusterError(
+      'CLUSTER_UNIDENTIFIED_PEER',
+      `cannot tell whether server ${id} is in Raft: etcd lists the voter at ${address} without a name`,
+      {
+        status: 409,
+        hint: `if the server at that address is gone, first run "muster operator raft remove-peer -id=${unidentified.id}"; otherwise restart its agent`,
+      },
+    )
+  }
+
+  async #remove(target: EtcdMember, cause: Cause): Promise<void> {
     const { member } = this.#options
-    await member.refresh()
-    const target = member.members.find(({ name }) => name === id)
-    if (target === undefined || id === '') return false
+    const id = target.name
     const voters = member.members.filter(({ learner }) => !learner)
     if (!target.learner && voters.length === 1) {
       throw new MusterError('CLUSTER_LAST_SERVER', 'cannot remove the only server from Raft', {
@@ -97,7 +122,6 @@ export class RaftOperator implements ClusterOperator {
       this.#options.recordRaftChange('removed', id, cause)
     }
     member.expectChange()
-    return true
   }
 
   /** Transfers leadership to the server with this node ID, or to any other voter if undefined. Works on any server. */
@@ -195,7 +219,7 @@ export class RaftOperator implements ClusterOperator {
   /** Returns the next leader: the requested voter, or else preferably a reachable one. */
   #successor(id: string | undefined, leader: string): string {
     const { member, knownServers, self } = this.#options
-    const voters = member.members.filter(({ learner, name }) => !learner && name !== '')
+    const voters = member.members.filter(({ learner }) => !learner)
     if (id !== undefined) {
       if (!voters.some(({ name }) => name === id)) throw unknownPeer(`id "${id}"`)
       return id

@@ -56,7 +56,8 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
     ? (await catalog.execute(revokeMachine(machine, id, clock.now()), cause)).result
     : {}
   // A running server joins Raft again by itself, which it may have done before its removal was recorded.
-  for (const id of servers) await removeFromRaft(deps, id, cause())
+  // Its new member would have a name, so a voter without one is another server.
+  for (const id of servers) await removeFromRaft(deps, id, cause(), [...notInRaft, 'CLUSTER_UNIDENTIFIED_PEER'])
   for (const { info } of catalog.members.named(node)) await catalog.execute(memberLeft(info.id, undefined), cause)
   if (awaited !== undefined) await catalog.execute(removeAwaitedNode(awaited.id), cause)
   deps.log.info('removed a machine', { node: name, deleted: deleted.map(({ accessor }) => accessor) })
@@ -83,10 +84,12 @@ function assertWillStayAway({ info, state, absence }: MemberRecord, hasTokens: b
   )
 }
 
-async function removeFromRaft({ membership }: RouteDeps, id: string, cause: Cause): Promise<void> {
+const notInRaft: readonly string[] = ['CLUSTER_UNKNOWN_PEER', 'CLUSTER_NO_RAFT']
+
+async function removeFromRaft({ membership }: RouteDeps, id: string, cause: Cause, ignored = notInRaft): Promise<void> {
   try {
     await membership.operator?.removePeer({ id }, cause)
   } catch (error) {
-    if (!['CLUSTER_UNKNOWN_PEER', 'CLUSTER_NO_RAFT'].includes(errorCode(error) ?? '')) throw error
+    if (!ignored.includes(errorCode(error) ?? '')) throw error
   }
 }
