@@ -1,6 +1,5 @@
 // Saving a snapshot, and rebuilding the cluster from it.
 import fs from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import {
   addMachine,
   areServersCurrent,
@@ -87,8 +86,6 @@ export const backupOperations: readonly Operation[] = [
       const { fleet, before, after } = context
       const [first = '', ...others] = hostsOf(members(after, 'server'))
       await Promise.all([first, ...others].map(host => fleet.machine(host).cutPower()))
-      // The manual gives lock holders this time to stop, because the new servers cannot know them.
-      if (running(before, 'client').some(({ wantsLock }) => wantsLock)) await sleep(15_000)
       const server = await install(context, first)
       if (address === 'new-address') await fleet.readdress(first)
       fleet.operatorHost = first
