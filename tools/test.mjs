@@ -14,15 +14,17 @@ import { buildIfChanged } from './test/if-changed.mjs'
 import { readOptionsOrExit } from './test/options.mjs'
 import { isAvailable, isKnown, platforms, remedies, run, windowsNode } from './test/programs.mjs'
 import { replayTasks } from './test/recorded-cases.mjs'
-import { emptyResult, observe } from './test/report.mjs'
+import { emptyResult, observe, ranNothing } from './test/report.mjs'
 import { requirementsOf } from './test/requirements.mjs'
 import { isLong, isRecordedCase } from './test/suites.mjs'
 import { leftOut, otherPlatform, summarize } from './test/summary.mjs'
 import { fileTasks, shardOf, slowSeconds } from './test/tasks.mjs'
+import { watchTests } from './test/watch.mjs'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 const options = readOptionsOrExit()
+if (options.watch) await watchTests(process.argv.slice(2).filter(arg => arg !== '--watch'))
 const howToRepeat = () =>
   `To repeat the random choices of this run: TEST_SEED=${process.env.TEST_SEED} npm run test:long -- ${options.paths.join(' ') || 'FILE'}`
 if (options.long) {
@@ -33,6 +35,7 @@ if (options.long) {
   console.log(howToRepeat())
 }
 if (options['update-surface']) process.env.UPDATE_SURFACE = '1'
+const isDebugged = options['inspect-brk'] === true
 
 const programPaths = {
   sources: ['src', 'schemas', 'tools', 'package.json', 'tsconfig.json', 'node_modules/.package-lock.json'],
@@ -47,6 +50,8 @@ const missing = new Set()
 const selected = selectTasks()
 if (selected.length === 0) exitWith('this shard is empty, because there are more shards than test processes')
 const tasks = selected.flatMap(withoutUnmetRequirements)
+if (isDebugged && tasks.some(task => task.ownNetwork))
+  console.log('This test has its own network namespace. Start the debugger there, with nsenter --net --target=PID.')
 await buildFor(tasks).catch(error => {
   // esbuild has printed its errors.
   if (error.errors === undefined) throw error
@@ -78,9 +83,10 @@ function exitWith(message) {
 
 /** The tasks of this shard, the slowest first. */
 function selectTasks() {
-  const { tests, long, isQuickSuite, shard } = options
+  const { tests, long, isQuickSuite, shard, grep } = options
   const files = tests.filter(file => !isRecordedCase(file))
-  const all = [...replayTasks(tests.filter(isRecordedCase), { long, isQuickSuite }), ...fileTasks(files, durations)]
+  const cases = grep === undefined ? tests.filter(isRecordedCase) : []
+  const all = [...replayTasks(cases, { long, isQuickSuite }), ...fileTasks(files, durations)]
   return shardOf(all, durations, shard)
 }
 
@@ -120,7 +126,7 @@ async function buildFor(tasks) {
 function runPool(queue, jobs) {
   return t.test('pool', { jobs }, async pool => {
     const reports = new Map()
-    pool.on('spawn', spawn => reports.set(spawn, observe(spawn, spawn.options.context)))
+    pool.on('spawn', spawn => reports.set(spawn, observe(spawn, spawn.options.context, options)))
     pool.on('spawn', omitCoverageLoader)
     pool.on('subtestEnd', spawn => results.push(...reports.get(spawn)()))
     for (const task of queue) spawnTask(pool, task)
@@ -138,12 +144,26 @@ function omitCoverageLoader(spawn) {
 function spawnTask(pool, task) {
   const namespace = task.ownNetwork ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : []
   const priority = besideDrills.includes(task) ? ['nice', '-n', '12'] : []
-  const [program, ...words] = [...priority, ...namespace, process.execPath, ...task.args]
+  const [program, ...words] = [
+    ...priority,
+    ...namespace,
+    process.execPath,
+    ...(isDebugged ? ['--inspect-brk'] : []),
+    ...task.args,
+  ]
+  const timeout = isDebugged ? 0 : task.timeout
+  const filter = options.grep && { TAP_GREP: String(options.grep) }
   void pool.spawn(program, words, {
     name: task.names[0],
     context: task,
-    env: { ...process.env, ...task.env, TEST_FILES: JSON.stringify(task.names), TAP_TIMEOUT: String(task.timeout) },
-    timeout: task.timeout * 1000,
+    env: {
+      ...process.env,
+      ...task.env,
+      ...filter,
+      TEST_FILES: JSON.stringify(task.names),
+      TAP_TIMEOUT: String(timeout),
+    },
+    timeout: timeout * 1000,
     stdio: ['ignore', 'pipe', 'pipe'],
     silent: true,
   })
@@ -154,7 +174,12 @@ function printSummary() {
   const { text, passed } = summarize({
     results,
     tests: [...new Set(selected.flatMap(task => task.cases ?? task.names))],
-    advice: [remedies([...missing]).join('\n'), hasFailed && options.long && howToRepeat(), leftOut(options)],
+    advice: [
+      options.grep && results.every(ranNothing) && `No test has a title that matches ${options.grep}.`,
+      remedies([...missing]).join('\n'),
+      hasFailed && options.long && howToRepeat(),
+      leftOut(options),
+    ],
     skipsFail: ['true', '1'].includes(process.env.CI),
   })
   console.log(`\n${text}`)

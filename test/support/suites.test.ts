@@ -137,3 +137,11 @@ t.test('the summary names each failed file with its first error', t => {
   })
   t.end()
 })
+
+t.test('--grep takes a regular expression, and --inspect-brk one file', t => {
+  t.match(readOptions(['test/dns', '--grep=SRV|TXT']), { grep: RegExp })
+  t.throws(() => readOptions(['test/dns', '--grep=(']), /Invalid regular expression/)
+  t.strictSame(selected('test/dns/names.test.ts', '--inspect-brk'), ['test/dns/names.test.ts'])
+  t.throws(() => readOptions(['test/dns', '--inspect-brk']), /requires one file/)
+  t.end()
+})

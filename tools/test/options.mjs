@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { findTests, isLong, isUnitTest, suiteOf } from './suites.mjs'
+import { findTests, isLong, isRecordedCase, isUnitTest, suiteOf } from './suites.mjs'
 
 const usage = `Usage: npm test [-- OPTION... FILE... FOLDER...]
 
@@ -10,20 +10,25 @@ Without arguments, it runs the quick suite. In a folder, it runs all but the lon
   --unit            only the unit tests
   --extended        only the extended suite
   --long            the long tests as well, and all with a new seed
+  --grep=PATTERN    only the top-level tests whose titles match this regular expression
+  --watch           run the tests again whenever a file changes
+  --inspect-brk     run one file without a timeout, once a debugger has attached
   --shard=I/N       only part I of N parts that take about equally long
   --record          also update tools/test/durations.json
   --update-surface  let test/compat/surface.test.ts add to surface.txt`
 
-const flagNames = ['unit', 'extended', 'long', 'record', 'update-surface']
+const flagNames = ['unit', 'extended', 'long', 'watch', 'inspect-brk', 'record', 'update-surface']
 
 /**
- * Returns the flags, `paths`, the selected `tests`, and `shard` as `{ index, count }` with an index from 0.
+ * Returns the flags, `paths`, the selected `tests`, `grep` as a RegExp, and `shard` as `{ index, count }` with an index from 0.
  * @param env has npm's variables: the directory of the command, and the flags that npm did not pass on
  * @throws Error with a message for the user; for --help, the usage with `exitCode` 0
  */
 export function readOptions(args, env = {}) {
   const { values, positionals } = parse(args)
-  const swallowed = [...flagNames, 'shard'].find(name => env[`npm_config_${name.replace('-', '_')}`] !== undefined)
+  const swallowed = [...flagNames, 'shard', 'grep'].find(
+    name => env[`npm_config_${name.replace('-', '_')}`] !== undefined,
+  )
   if (swallowed !== undefined) throw new Error(`npm has taken --${swallowed} for itself; write "--" before it`)
   const paths = positionals.map(name => fromRoot(name, env.INIT_CWD))
   if (values.help) throw Object.assign(new Error(usage), { exitCode: 0 })
@@ -40,7 +45,12 @@ export function readOptions(args, env = {}) {
   if (tests.length === 0) throw new Error(`no test in ${paths.join(', ')} belongs to the selected suite`)
   const dropped = paths.find(name => fs.statSync(name).isFile() && !findTests(name).every(isWanted))
   if (dropped !== undefined) throw new Error(`${dropped} does not belong to the selected suite; leave out the flag`)
-  return { ...values, paths, tests, isQuickSuite, shard: { index: number - 1, count } }
+  if (values['inspect-brk'] && (tests.length > 1 || isRecordedCase(tests[0])))
+    throw new Error('--inspect-brk requires one file that ends in .test.ts')
+  if (values.grep !== undefined && tests.every(isRecordedCase))
+    throw new Error('--grep does not apply to recorded cases; give the file of one instead')
+  const grep = values.grep === undefined ? undefined : new RegExp(values.grep)
+  return { ...values, grep, paths, tests, isQuickSuite, shard: { index: number - 1, count } }
 }
 
 /** Like {@link readOptions} for this process, which exits after an error or the usage. */
@@ -55,7 +65,11 @@ export function readOptionsOrExit() {
 
 function parse(args) {
   const flags = flagNames.map(name => [name, { type: 'boolean' }])
-  const options = { shard: { type: 'string', default: '1/1' }, help: { type: 'boolean', short: 'h' } }
+  const options = {
+    grep: { type: 'string' },
+    shard: { type: 'string', default: '1/1' },
+    help: { type: 'boolean', short: 'h' },
+  }
   try {
     return parseArgs({ args, options: { ...Object.fromEntries(flags), ...options }, allowPositionals: true })
   } catch (error) {

@@ -4,8 +4,10 @@ import { stringify } from 'yaml'
 /** `errors` are blocks of text. The file has failed if there is one, whatever the counts of its tests. */
 export const emptyResult = name => ({ name, passed: 0, failed: 0, skips: [], errors: [] })
 
+export const ranNothing = ({ passed, failed, skips, errors }) => passed + failed + skips.length + errors.length === 0
+
 /** Observes the process of a task. Returns a function that prints and returns its results, once it has exited. */
-export function observe(spawn, { names, flat = false }) {
+export function observe(spawn, { names, flat = false }, { grep, 'inspect-brk': isDebugged } = {}) {
   const results = names.map(emptyResult)
   let [current, start, output] = [results[0], performance.now(), '']
   const switchTo = next => {
@@ -13,7 +15,9 @@ export function observe(spawn, { names, flat = false }) {
     ;[current, start] = [next, performance.now()]
   }
   spawn.on('process', child => {
-    child.stderr.setEncoding('utf8').on('data', text => (output += text))
+    // The inspector prints its address there.
+    if (isDebugged) child.stderr.pipe(process.stderr)
+    else child.stderr.setEncoding('utf8').on('data', text => (output += text))
     // tap would kill the process a second after its own timeout, before its teardown has stopped the agents.
     child.on('message', message => message.setTimeout > 0 && spawn.setTimeout(message.setTimeout + 30_000))
     // tap waits for the pipes to close, which a process that the test left behind would prevent.
@@ -35,9 +39,10 @@ export function observe(spawn, { names, flat = false }) {
       current.errors.push(`the process failed with ${signal ? `signal ${signal}` : `exit code ${exitCode ?? 0}`}`)
     switchTo(undefined)
     for (const result of results) {
-      const { name, passed, failed, skips, errors, seconds } = result
+      const { name, passed, failed, errors, seconds } = result
       if (seconds === undefined) errors.push('the process exited before this file started')
-      else if (passed + failed + skips.length + errors.length === 0) errors.push('the file ran no tests')
+      if (ranNothing(result) && grep !== undefined) continue
+      if (ranNothing(result)) errors.push('the file ran no tests')
       const counts = `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}, ${(seconds ?? 0).toFixed(1)} s`
       console.log(`${errors.length > 0 ? 'FAIL' : 'ok  '} ${name}: ${counts}`)
       for (const error of errors) console.log(`\n✖ ${name}: ${error}\n`)
@@ -63,6 +68,7 @@ function observeTest(parser, currentResult, titles = []) {
     child.on('complete', ({ ok }) => (subtestFailed = !ok))
   })
   parser.on('assert', ({ ok, name, skip, todo, diag, closingTestPoint }) => {
+    if (String(skip).startsWith('filter: ')) return
     if (skip || todo) currentResult().skips.push(`${[...titles, name].join(' > ')}: ${skip || todo}`)
     else if (!ok && !(closingTestPoint && subtestFailed)) fail(name, diag ? format(diag) : '')
   })
