@@ -108,6 +108,15 @@ void t.test('with a broken config file, adding a flag like -client prevents a re
   ])
 })
 
+void t.test('what -hcl declares runs after a restart with invalid settings in a file', async t => {
+  const flags = parseFlags(agentFlags, ['-hcl=log_level = "WARN"\nservice { name = "db" }'])
+  const conf = openConf(t, { 'a.json': { log_json: true } })
+  conf.restart({ flags }).start()
+  conf.write('a.json', { log_json: 'maybe' })
+  const { mayStart, declared } = conf.restart({ flags }).start()
+  t.strictSame([mayStart, [...declared.services.keys()]], [true, ['db']])
+})
+
 void t.test("a broken config file blocks other files' new settings only if it has a key such as acl", async t => {
   const conf = openConf(t, { 'web.json': web })
   conf.load()

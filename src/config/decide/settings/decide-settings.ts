@@ -66,7 +66,7 @@ export function decideSettings(before: SettingsState, choices: Choices, context:
   const diagnostics = [...state.diagnostics, ...missingFileNotices(proposal.resolution, state.running, disk)]
   return {
     settings: { ...state, diagnostics, inherited: state.running === undefined ? before.inherited : undefined },
-    choices: valid === undefined ? choices.map(withoutNewSettings) : choices,
+    choices: valid === undefined ? choices.map(withoutNewSettings, disk.fragments) : choices,
   }
 }
 
@@ -160,7 +160,11 @@ function mayHideSettings({ candidate, chosen }: Choice): boolean {
 const hasNewSettings = ({ chosen, candidate, lastGood }: Choice): boolean =>
   chosen === candidate && chosen !== lastGood && (chosen.content.settings ?? lastGood?.content.settings) !== undefined
 
-const withoutNewSettings = (choice: Choice): Choice => (hasNewSettings(choice) ? fallBack(choice) : choice)
+/** @param fragments they are never stored, so after a restart they would have no version to fall back to */
+function withoutNewSettings(choice: Choice, fragments: Disk['fragments']): Choice {
+  const isUnstored = choice.lastGood === undefined && fragments.includes(choice.file)
+  return hasNewSettings(choice) && !isUnstored ? fallBack(choice) : choice
+}
 
 const hasInvalidFlags = ({ process, fragments }: Disk): boolean =>
   process.flagSettings.diagnostics.some(({ severity }) => severity === 'error')
