@@ -5,6 +5,7 @@ import { readText } from './read-text.js'
 /** Every documentation page, with its path from the repository root and its text. */
 export const documents: readonly { readonly name: string; readonly text: string }[] = [
   ...['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', 'client/README.md', 'test/README.md'],
+  'src/cluster/README.md',
   ...fs
     .readdirSync('docs', { recursive: true })
     .map(name => path.join('docs', String(name)))
