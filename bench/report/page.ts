@@ -20,7 +20,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
 const withoutGoals = (notes: string): string => notes.replace(/(^|; )goal [^;]*/g, '').replace(/^; /, '')
 
 /** Returns docs/benchmarks.md. */
-export function benchmarkPage({ command, commit, machine, peer, comparisons, rows, costs, sizes }: Run): string {
+export function benchmarkPage({ command, commit, machine, peer, comparisons, costs, sizes }: Run): string {
   const compared = comparisons
     .map(cellsOf)
     .map(one => [one.label, one.ours, one.peer, `**${one.ratio}**`, one.range, one.bare, one.share, one.cpu])
@@ -48,10 +48,7 @@ ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'C
 
 ## muster alone
 
-${table(
-  ['Benchmark', 'Work', 'muster', 'Notes'],
-  rows.map(row => [row.area, row.label, row.ours, withoutGoals(row.notes)]),
-)}
+The same run also measured muster by itself: starts, reloads, checks, watches, large clusters and overload. Those rows are in \`bench/results.md\` in the repository.
 
 ${sizingSection(costs, sizes)}
 ## Growth
@@ -61,6 +58,19 @@ ${sizingSection(costs, sizes)}
 It then requests every GET route (except streams and profilers) and every DNS type right after a change, so that no cache serves it, and takes the lowest of four measurements of CPU time and JavaScript heap. It exits with 1 if a figure grows more than 15-fold. Costs below 2 ms or 0.5 MB are rounded up to those values.
 `
 }
+
+/** Returns bench/results.md. */
+export const resultsPage = ({ rows }: Run): string => `<!-- Generated together with docs/benchmarks.md. Do not edit. -->
+
+# muster alone
+
+[The benchmark page](../docs/benchmarks.md) names the commit, the machine and the command of this run.
+
+${table(
+  ['Benchmark', 'Work', 'muster', 'Notes'],
+  rows.map(row => [row.area, row.label, row.ours, withoutGoals(row.notes)]),
+)}
+`
 
 const headlines = [
   'a new file is served in DNS, among 1,000',
@@ -80,10 +90,9 @@ export function withHeadlines(readme: string, { peer, comparisons }: Pick<Run, '
   const rows = headlines.map(label => {
     const found = comparisons.find(one => one.label === label)
     if (found === undefined) throw new Error(`the run has no row "${label}", which the README shows`)
-    const { ratio, ours } = cellsOf(found)
-    // A rate says little by itself, because the load generator shared the machine.
-    return [label, found.unit === '/s' ? ratio : `${ratio} (${ours})`]
+    const cells = cellsOf(found)
+    return [label, cells.ours, cells.peer]
   })
-  const figures = table(['Work', `muster ÷ ${peer}`], rows)
+  const figures = table(['Work', 'muster', peer], rows)
   return readme.replace(/(?<=^## Performance\n[^|]*)(\|.*\n)+/m, () => `${figures}\n`)
 }

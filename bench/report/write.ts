@@ -6,7 +6,7 @@ import { commandOf } from '../support/launch.js'
 import { options } from '../support/options.js'
 import { cellsOf, results } from '../support/row.js'
 import { ratioChart } from './chart.js'
-import { benchmarkPage, withHeadlines } from './page.js'
+import { benchmarkPage, resultsPage, withHeadlines } from './page.js'
 import type { Costs } from './sizing.js'
 
 /** The benchmarks that the page needs, in its order. */
@@ -24,7 +24,8 @@ export const machine = (): string =>
   `${os.availableParallelism()} cores, ${os.cpus()[0]?.model ?? 'unknown CPU'}, Node.js ${process.version}`
 
 /**
- * Returns a function that writes the results of the run to docs/benchmarks.md, its chart and the README.
+ * Returns a function that writes the results of the run to docs/benchmarks.md, its chart, bench/results.md and
+ * the README.
  * @throws Error if the sources differ from the commit that the page would name
  */
 export function prepareReport(program: string): () => void {
@@ -40,6 +41,7 @@ export function prepareReport(program: string): () => void {
     const run = { ...about, ...results, costs: results.costs as Costs }
     const speeds = results.comparisons.filter(({ unit }) => unit !== ' MB').map(cellsOf)
     fs.writeFileSync('docs/benchmarks.md', benchmarkPage(run))
+    fs.writeFileSync('bench/results.md', resultsPage(run))
     fs.writeFileSync('docs/benchmarks.svg', ratioChart(`Speed of muster, relative to ${peer}`, speeds))
     fs.writeFileSync('README.md', withHeadlines(fs.readFileSync('README.md', 'utf8'), run))
   }

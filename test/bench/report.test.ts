@@ -58,13 +58,14 @@ t.test("the benchmark's sizing table extrapolates to 10,000 agents unless they w
 })
 
 t.test("the README's performance table has the same figures as the benchmark page", async t => {
-  const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
-  const rows = page.matchAll(/^\| (.+?) \| ([\d,.]+)(\/s| ms| MB) \|.*\*\*([\d.]+)\*\*/gm)
-  const comparisons = [...rows].map(([, label = '', ours = '', unit, ratio]) => ({
+  const readme = fs.readFileSync('README.md', 'utf8')
+  const page = fs.readFileSync('docs/benchmarks.md', 'utf8')
+  const rows = page.matchAll(/^\| (.+?) \| ([\d,.]+)(\/s| ms| MB) \| ([\d,.]+).*\*\*([\d.]+)\*\*/gm)
+  const comparisons = [...rows].map(([, label = '', ours = '', unit, peer = '', ratio]) => ({
     label,
     unit: unit as Comparison['unit'],
     ours: Number(ours.replaceAll(',', '')),
-    peer: { value: 0, ratios: [Number(ratio)] },
+    peer: { value: Number(peer.replaceAll(',', '')), ratios: [Number(ratio)] },
   }))
   t.equal(withHeadlines(readme, { peer: /^## Beside (.*)/m.exec(page)?.[1] ?? '', comparisons }), readme)
 })
