@@ -9,6 +9,8 @@ export interface PacketLimits {
   readonly bytes: number
   /** Whether to measure the uncompressed size, since some clients without EDNS unpack into 512 bytes. */
   readonly uncompressed: boolean
+  /** Whether TC is ever set. */
+  readonly mayMark: boolean
   /** Whether to set TC when records are dropped only because of the `answers` limit. */
   readonly marksFewerAnswers: boolean
   /** Hard size limit, which applies even to the one answer that is otherwise always included. */
@@ -21,9 +23,9 @@ export interface TruncationSettings {
   /** Maximum size of a UDP answer in bytes, regardless of what the client advertises. */
   readonly udpAnswerSize: number
   /**
-   * Whether to set TC on a truncated answer. By default it is set if answers did not fit, or if `udpAnswerLimit`
-   * dropped SRV records, but not if that limit only dropped addresses, because HAProxy treats TC as a failure. True
-   * sets it in all of these cases, false in none.
+   * Whether to set TC on a truncated answer. By default it is set over UDP if answers did not fit, or if
+   * `udpAnswerLimit` dropped SRV records, but not if that limit only dropped addresses, because HAProxy treats TC as a
+   * failure. True sets it in all of these cases and over TCP, false in none.
    */
   readonly enableTruncate: boolean | undefined
   readonly disableCompression: boolean
@@ -47,10 +49,13 @@ export function limitsFor(query: DnsQuery, transport: 'udp' | 'tcp', settings: T
       answers: isSrv ? 1024 : 4096,
       bytes: maxTcpSize,
       uncompressed: false,
+      // The client has nothing to retry with, and resolvers turn such an answer into SERVFAIL.
+      mayMark: settings.enableTruncate === true,
       marksFewerAnswers: true,
       maxBytes: maxTcpSize,
     }
   }
+  const mayMark = settings.enableTruncate !== false
   const maxBytes = Math.min(settings.udpAnswerSize, maxUdpSize)
   const size = udpSizeOf(query, settings.udpAnswerSize)
   if (size > plainUdpSize) {
@@ -58,6 +63,7 @@ export function limitsFor(query: DnsQuery, transport: 'udp' | 'tcp', settings: T
       answers: Number.POSITIVE_INFINITY,
       bytes: size - reservedBytes,
       uncompressed: false,
+      mayMark,
       marksFewerAnswers: true,
       maxBytes,
     }
@@ -67,6 +73,7 @@ export function limitsFor(query: DnsQuery, transport: 'udp' | 'tcp', settings: T
     answers,
     bytes: plainUdpSize - reservedBytes,
     uncompressed: true,
+    mayMark,
     marksFewerAnswers: isSrv || settings.enableTruncate === true,
     maxBytes,
   }
@@ -118,7 +125,7 @@ export function writeAnswer(
   }
   const compress = !settings.disableCompression
   const tooMany = all.length > limits.answers
-  const marked = setsTruncatedFlag(settings) && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
+  const marked = limits.mayMark && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
   const counted = tooMany
     ? truncateTo(base, units, limits.answers, set, marked)
     : { ...base, additional: additionalOf(units, all.length, set, true) }
@@ -149,16 +156,16 @@ function maxThatFits(
       units,
       count,
       set,
-      setsTruncatedFlag(settings) && count < withoutAuthoritySection.answers.length,
+      limits.mayMark && count < withoutAuthoritySection.answers.length,
     )
     const packet = encodeIfFits(message, limits, compress)
     if (packet !== undefined) return packet
     if (count <= 1) {
-      const truncated = message.truncated || (setsTruncatedFlag(settings) && message.additional.length > 0)
+      const truncated = message.truncated || (limits.mayMark && message.additional.length > 0)
       const minimal = encodeMessage({ ...message, truncated, additional: [] }, compress)
       return minimal.length <= limits.maxBytes
         ? minimal
-        : encodeMessage({ ...message, truncated: setsTruncatedFlag(settings), answers: [], additional: [] }, compress)
+        : encodeMessage({ ...message, truncated: limits.mayMark, answers: [], additional: [] }, compress)
     }
     count = fewer(
       count,
@@ -204,8 +211,6 @@ const minSize = (records: readonly DnsRecord[]): number => {
   for (const record of records) bytes += minRecord(record)
   return bytes
 }
-
-const setsTruncatedFlag = ({ enableTruncate }: TruncationSettings): boolean => enableTruncate !== false
 
 /** Returns the message with only its first `count` answers. */
 function truncateTo(

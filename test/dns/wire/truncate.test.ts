@@ -83,7 +83,7 @@ void t.test('a DNS answer over TCP lists all 60 instances of a service without t
 void t.test('a DNS answer over TCP is limited to the maximum message size', async t => {
   const dns = await startDns(t, { entries: many(1200, { text: 'x'.repeat(40) }) })
   const srv = await dns.query({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' })
-  t.equal(srv.tc, true)
+  t.equal(srv.tc, false, 'resolvers reject a TCP answer with TC')
   t.ok(
     srv.size <= 65_523 && srv.answers.length > 900 && srv.answers.length <= 1024,
     `${srv.answers.length} answers, ${srv.size} bytes`,
