@@ -1,6 +1,7 @@
 // Builds muster.schema.json, the one schema for editors, from the schemas that the agent validates with.
 // It uses only standard keywords, and accepts what the agent normalizes before it validates: null, a list of one, and
-// a reference such as ${PORT}. It adds the rules for checks that the agent has in code.
+// a reference such as ${PORT}. It names no draft, since it is valid in draft 7 and all later ones, and a validator
+// often knows only one. It adds the rules for checks that the agent has in code.
 
 const annotationKeys = ['description', 'default', 'examples', 'deprecated']
 const definition = name => ({ $ref: `#/$defs/${name}` })
@@ -47,7 +48,6 @@ export function editorSchema(schemas, kinds) {
   $defs.check.allOf = checkRules(parts.check, kinds)
   return {
     $comment: 'Written by tools/generate.mjs from the other schemas.',
-    $schema: agent.$schema,
     $id: 'muster.schema.json',
     ...objectSchema(agent, '', $defs),
     title: 'muster configuration',

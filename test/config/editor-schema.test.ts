@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { Ajv } from 'ajv'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import JSON5 from 'json5'
 import t from 'tap'
@@ -39,8 +40,11 @@ const withCheck = (check: object) => ({ service: { name: 'web', port: 80, check 
 t.test('muster schema prints a schema that compiles in strict mode', async t => {
   const { code, out } = await commandLine(['schema'])
   t.strictSame([code, out === schemaText], [0, true])
-  const validate = new Ajv2020({ strict: true }).compile(JSON.parse(out))
-  t.strictSame([validate(withCheck({ http: '/', interval: '5s' })), validate(withCheck({ http: '/' }))], [true, false])
+  for (const Validator of [Ajv, Ajv2020]) {
+    const validate = new Validator({ strict: true }).compile(JSON.parse(out))
+    t.ok(validate(withCheck({ http: '/', interval: '5s' })))
+    t.notOk(validate(withCheck({ http: '/' })))
+  }
 })
 
 t.test('an editor completes keys and values, and explains a key', async t => {
