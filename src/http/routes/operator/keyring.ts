@@ -71,6 +71,14 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
   ]
 }
 
+const lockedOut =
+  'If they lack the new key, they are rejected when they return: delete their serf/local.keyring, and set "encrypt" to the new key, or to its join key on a client agent'
+const offlineAdvice = {
+  install: 'Start them and install the key again before you use it, or they will be locked out',
+  use: lockedOut,
+  remove: lockedOut,
+}
+
 /** The offline agents that a warning names. */
 const maxNames = 20
 
@@ -78,11 +86,7 @@ function offlineWarnings(change: keyof typeof details, offline: readonly string[
   if (offline.length === 0) return []
   const rest = offline.length > maxNames ? ` and ${offline.length - maxNames} more` : ''
   const names = `${offline.toSorted().slice(0, maxNames).join(', ')}${rest}`
-  const consequence =
-    change === 'remove'
-      ? 'If they lack the new key, they are rejected when they return: delete their serf/local.keyring, and set "encrypt" to the new key, or to its join key on a client agent'
-      : 'Start them and repeat the rotation before you remove the old key, or they may be locked out'
-  return [`these agents are offline, and have missed this change: ${names}. ${consequence}`]
+  return [`these agents are offline, and have missed this change: ${names}. ${offlineAdvice[change]}`]
 }
 
 async function list(deps: RouteDeps, query: RequestQuery): Promise<ApiResponse> {
