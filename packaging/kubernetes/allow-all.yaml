@@ -1,5 +1,5 @@
 # For a cluster that has run without ACLs. While these exist, pods that start allow every request without a token.
-# See ../../docs/kubernetes-and-ansible.md.
+# See ../../docs/upgrade-notes.md.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: muster-allow-all, namespace: muster }
