@@ -36,6 +36,8 @@ export interface RunningCheck extends Check {
   readonly status: string
   readonly hasResult: boolean
   readonly outputMaxSize: number | undefined
+  /** What the API shows of its definition. That also depends on whether it was declared inside its service. */
+  readonly written: string | undefined
 }
 
 /** What an agent shows at one moment, and what has happened since the previous snapshot. */
@@ -85,6 +87,7 @@ export function takeSnapshot(agent: Agent, { clock, disk, engine, probeEvents, r
     status,
     hasResult: output !== '',
     outputMaxSize: definition?.outputMaxSize,
+    written: definition && JSON.stringify(definition.written),
   }))
   const configured = readSettings(agent.configuredSettings ?? agent.settings)
   return {
