@@ -19,3 +19,14 @@ void t.test('join enrolls a clone that first relies on its copied enrollment, an
   })
   t.match(await commandLine(['join', `-http-addr=127.0.0.1:${port}`, token]), { code: 0, out: 'Joined the cluster' })
 })
+
+void t.test('join reports why it is still waiting for the agent', async t => {
+  const { port } = await startApiStub(t, {
+    'PUT /v1/agent/enroll': { body: { Restarts: true } },
+    'GET /v1/agent/ready': { status: 503, body: { Reason: 'it has the wrong etcd' } },
+  })
+  t.match(await commandLine(['join', `-http-addr=127.0.0.1:${port}`, '-wait=12s', token]), {
+    code: 1,
+    err: /^Waiting for the agent: it has the wrong etcd\nError: /,
+  })
+})

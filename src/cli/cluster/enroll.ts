@@ -9,6 +9,8 @@ import { unexpected, type AgentResponse, type ApiClient } from '../api/client.js
 import type { Io } from '../output/io.js'
 
 const retryMs = 2000
+/** A normal join is over before its first report. */
+const reportMs = 8000
 /** How long the agent may be unreachable. A clone restarts within its process just after it has started. */
 const restartMs = 10_000
 
@@ -25,12 +27,23 @@ export async function enroll(client: ApiClient, options: EnrollOptions, io: Io):
   const response = await requestUntilDecided(client, options, io)
   if (response.status !== 200) throw failureOf(response)
   const isNew = restarts(response)
-  const state = await waitUntilReady(client, 'writable', isNew ? options.waitMs : retryMs, io)
+  const state = await waitAndReport(client, isNew ? options.waitMs : retryMs, io)
   if (state !== 'ready')
     throw new MusterError('CLI_NOT_READY', `the agent has enrolled as ${role}, but is not ready: ${state}`, {
       hint: 'it keeps trying; "muster doctor" shows its problems',
     })
   io.out(isNew ? `Joined the cluster as ${role}.\n` : `This agent is ${role} in that cluster already.\n`)
+}
+
+/** Prints why the agent is still not ready, since a cause such as the wrong etcd does not go away by itself. */
+async function waitAndReport(client: ApiClient, waitMs: number, io: Io): Promise<string> {
+  const deadline = performance.now() + waitMs
+  for (let reported = ''; ;) {
+    const state = await waitUntilReady(client, 'writable', Math.min(reportMs, deadline - performance.now()), io)
+    if (state === 'ready' || performance.now() >= deadline || io.interrupted.aborted) return state
+    if (state !== reported) io.err(`Waiting for the agent: ${printable(state)}\n`)
+    reported = state
+  }
 }
 
 const restarts = ({ body }: AgentResponse): boolean => fieldsOf(tryParseJson(body)).Restarts === true
