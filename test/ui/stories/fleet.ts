@@ -3,6 +3,7 @@ import type { Browser } from 'playwright-core'
 import type { Test } from 'tap'
 import { startAgent, writeConf } from '../../support/agent-process.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
+import { until } from '../../support/until.js'
 import { accessibilityViolations, screenshot, visit } from '../support/browser.js'
 
 /** A server's UI shows another machine's broken file, a service that is down, and maintenance with its reason. */
@@ -14,6 +15,8 @@ export async function fleet(t: Test, browser: Browser): Promise<void> {
     flags: ['-node=web-17', '-server=false', `-bind=${await loopbackAddress()}`, `-retry-join=${address}`],
     conf: { 'shop.json': { service: { name: 'shop' } }, 'REVISION': '4f2a91c\n' },
   })
+  // An agent with an invalid file would never start to run the revision.
+  await until('the revision runs', () => client.output().includes('running a new revision'))
   const { page, errors, go } = await visit(browser, agent)
   writeConf(path.join(client.conf, 'shop.json'), '{ "service": }')
   const invalid = page.getByRole('link', { name: /shop\.json:1 is invalid on web-17/ })
