@@ -28,6 +28,8 @@ const cases = {
     + 'lose-all-servers same-address',
   'a clone at the address of a removed server does not replace its original':
     'add-server m6 server4 files-first; remove m3; discard m3; clone-server m2 m3 server3',
+  'a machine that returns does not revive a registration that its agent drops':
+    'add-service m4 Web web a.json; register m4 Web Web; power-off m4 power-cut; power-on m4',
   'a restore gives no lock to two holders': 'start-lock m4 m5; restore',
 }
 

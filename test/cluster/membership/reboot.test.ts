@@ -62,6 +62,17 @@ for (const { event, isAnnounced, bootId, left } of cases) {
   })
 }
 
+void t.test('a node that has failed returns from a reboot without its TTL results', async t => {
+  const { catalog, clock, kill, start } = await memoryCluster(t, { servers: 1, clients: 2 })
+  await addChecks(catalog, 'c1')
+  kill('c1')
+  await pass(clock, 20_000)
+  t.strictSame(criticalChecks(catalog), ['serfHealth'])
+  void start('c1', {}, { machine: { ...machine, bootId: 'second' } })
+  await pass(clock, 3000)
+  t.strictSame(criticalChecks(catalog).sort(), ['tcp', 'ttl'])
+})
+
 void t.test("a single server's sessions and polled results end at a reboot, but not at a restart", async t => {
   const first = await startServer(t, serverInfo('s1', 'a'))
   await first.catalog.execute(session('dependent', '1', 's1', ['serfHealth']))

@@ -8,8 +8,8 @@ import { hasRebooted, memberAlive, type MemberArrival } from './member.js'
 /** The output of a check whose result the servers have discarded. */
 export const rebootedOutput = 'The machine has rebooted, and its agent has not reported a new result yet'
 
-/** A TTL check keeps its deadline. The servers maintain session checks, and `serfHealth`, which has no type. */
-const lastingTypes = ['ttl', 'session', '']
+/** The servers maintain session checks, and `serfHealth`, which has no type. */
+const serverTypes = ['session', '']
 
 const cause: CauseSource = { reason: 'its machine has rebooted' }
 
@@ -27,6 +27,8 @@ export async function discardResultsAfterReboot(
   if (member === undefined || node === undefined || !hasRebooted(member, bootId)) return false
   if ('rejection' in memberAlive(arrival)(catalog)) return false
   const result = { status: 'critical', output: rebootedOutput, ...(now !== undefined && { since: now }) }
+  // A TTL check keeps its deadline. But while its node was failed, it may have expired, which only the agent knows.
+  const lastingTypes = member.state === 'failed' ? serverTypes : [...serverTypes, 'ttl']
   const checks = catalog.checks
     .ofNode(node.node)
     .filter(({ type, status }) => status !== 'critical' && !lastingTypes.includes(type))
