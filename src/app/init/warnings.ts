@@ -4,6 +4,7 @@ import { assertRoleSupported, fileAndLine, type Settings } from '../../config/in
 import type { AgentApi } from '../../agent/index.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { isLoopback } from '../../lib/net/listen.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 
 const maxNames = 10
@@ -86,6 +87,5 @@ export function tokenWarnings(agent: Pick<AgentApi, 'services' | 'checks' | 'dec
 }
 
 function listing(names: readonly string[], problem: string, remedy: string): readonly string[] {
-  const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : ''
-  return names.length === 0 ? [] : [`${problem}: ${names.slice(0, maxNames).join(', ')}${more}\n  ${remedy}`]
+  return names.length === 0 ? [] : [`${problem}: ${listAtMost(names, maxNames)}\n  ${remedy}`]
 }

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { Diagnostic } from '../../config/index.js'
 import { grouped } from '../../lib/data/grouped.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
 
 /** The diagnostics of one agent's configuration. */
 interface Validated {
@@ -24,8 +25,7 @@ export function mergeDiagnostics(all: readonly Validated[]): readonly Diagnostic
     if (diagnostic === undefined) return []
     const owners = [...new Set(same.map(({ own }) => own))]
     if (owners.length === all.length || owners.some(own => contains(own, diagnostic.at?.file))) return diagnostic
-    const more = owners.length > maxNamed ? ` and ${owners.length - maxNamed} more` : ''
-    return { ...diagnostic, message: `with ${owners.slice(0, maxNamed).join(', ')}${more}: ${diagnostic.message}` }
+    return { ...diagnostic, message: `with ${listAtMost(owners, maxNamed)}: ${diagnostic.message}` }
   })
 }
 

@@ -11,19 +11,23 @@ export class SyncLag {
     this.#clock = clock
   }
 
+  get #oldest(): number | undefined {
+    return this.#inFlight ?? this.#waiting
+  }
+
   /** 0 when the destination is up to date. */
   get seconds(): number {
-    const since = this.#inFlight ?? this.#waiting
+    const since = this.#oldest
     return since === undefined ? 0 : (this.#clock.monotonic() - since) / 1000
   }
 
   get isBehind(): boolean {
-    return (this.#inFlight ?? this.#waiting) !== undefined
+    return this.#oldest !== undefined
   }
 
   /** Whether a change from this monotonic time or earlier is still waiting. */
   hasChangeUntil(at: number): boolean {
-    return (this.#inFlight ?? this.#waiting ?? Infinity) <= at
+    return (this.#oldest ?? Infinity) <= at
   }
 
   /** @param at the monotonic time of the change */
@@ -38,7 +42,7 @@ export class SyncLag {
   }
 
   finishAttempt(outcome: 'succeeded' | 'failed'): void {
-    if (outcome === 'failed') this.#waiting = this.#inFlight ?? this.#waiting ?? this.#clock.monotonic()
+    if (outcome === 'failed') this.#waiting = this.#oldest ?? this.#clock.monotonic()
     this.#inFlight = undefined
   }
 }

@@ -1,4 +1,5 @@
 import { addTo, grouped } from '../../../lib/data/grouped.js'
+import { listAtMost } from '../../../lib/text/list-at-most.js'
 import type { Diagnostic } from '../../types.js'
 import type { HostChanges } from './batches.js'
 import type { Stages } from './stages.js'
@@ -51,8 +52,7 @@ function hostsBy(hosts: readonly HostChanges[], namesOf: (one: HostChanges) => r
   return byName
 }
 
-const listed = (names: readonly string[]): string =>
-  names.slice(0, maxNamed).join(', ') + (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '')
+const listed = (names: readonly string[]): string => listAtMost(names, maxNamed)
 
 const conflict = (message: string, hint: string): Diagnostic => ({
   severity: 'warning',

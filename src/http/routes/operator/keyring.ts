@@ -1,5 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
+import { listAtMost } from '../../../lib/text/list-at-most.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import type { KeyringOperator } from '../../../cluster/index.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
@@ -84,8 +85,7 @@ const maxNames = 20
 
 function offlineWarnings(change: keyof typeof details, offline: readonly string[]): readonly string[] {
   if (offline.length === 0) return []
-  const rest = offline.length > maxNames ? ` and ${offline.length - maxNames} more` : ''
-  const names = `${offline.toSorted().slice(0, maxNames).join(', ')}${rest}`
+  const names = listAtMost(offline.toSorted(), maxNames)
   return [`these agents are offline, and have missed this change: ${names}. ${offlineAdvice[change]}`]
 }
 
