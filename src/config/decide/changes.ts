@@ -4,7 +4,7 @@ import type { DiskFile } from '../disk/read-file.js'
 import type { Computations } from './computations.js'
 import { currentFile, type CurrentFile } from './current-file.js'
 import { eventAt, isRecent, type DeploymentEvent, type Moment } from './deployment.js'
-import type { Memory, SettlingFile } from './memory.js'
+import { settingsSourceOf, type Memory, type SettlingFile } from './memory.js'
 
 /** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
@@ -43,7 +43,8 @@ export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute:
   const deleted = gone.filter(path => !memory.deletions.has(path))
   const { deletions, renames } = delayedDeletions(memory, gone, savedFiles, moment)
   const settling = settlingFiles(memory, saved, moment)
-  const mark = (one: CurrentFile): CurrentFile => (settling.has(one.file.path) ? { ...one, isSettling: true } : one)
+  const mark = (one: CurrentFile): CurrentFile =>
+    settling.has(one.file.path) ? { ...one, settingsSource: settingsSourceOf(memory, one.file.path) } : one
   const files = compute.list((settling.size === 0 ? onDisk.items : onDisk.items.map(mark)).concat(fragments))
   return { files, saved: savedFiles, gone, deleted, deletions, renames, settling }
 }
@@ -68,7 +69,7 @@ function delayedDeletions(memory: Memory, gone: readonly string[], saved: readon
   const renames: Rename[] = []
   if (!moment.mayDelay) return { deletions, renames }
   // A file that replaces one with settings may have to wait as a whole, so its previous name must run until then.
-  const hadSettings = (path: string): boolean => memory.files.get(path)?.running?.settings !== undefined
+  const hadSettings = (path: string): boolean => settingsSourceOf(memory, path)?.settings !== undefined
   const valid = saved.filter(({ path, content }) => content.ok && !content.blank && !hadSettings(path))
   const savedByHash = new Map(valid.map(({ hash, path }) => [hash, path]))
   for (const path of gone) {

@@ -1,13 +1,12 @@
 import { defaultOutputSize } from '../complete/entries.js'
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
-import type { ConfigContent } from '../read/content.js'
 import { findChanges } from './changes.js'
 import { uncached, type Computations } from './computations.js'
 import { combineRules } from './conflicts/conflict-rules.js'
 import { resolveConflicts } from './conflicts/resolve-conflicts.js'
 import { momentAt } from './deployment.js'
-import type { Memory } from './memory.js'
+import { settingsSourceOf, type Memory } from './memory.js'
 import type { Occasion } from './occasion.js'
 import { remember, writesBetween, type Write } from './remember.js'
 import { decideRemovals, wasJustDeclared } from './removals/decide-removals.js'
@@ -66,12 +65,6 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf })
   const next = remember(memory, disk, outcome)
   return { memory: next, load, writes: writesBetween(memory, next) }
-}
-
-/** A version that a conflict has rejected does not run, but its valid settings have applied. */
-function settingsSourceOf({ settings, files }: Memory, path: string): ConfigContent | undefined {
-  const applied = settings.isRejected ? undefined : settings.resolution?.present.find(({ file }) => file === path)
-  return applied ?? files.get(path)?.running
 }
 
 /** `check_output_max_size` is a part of each check's definition. It never decides whether a file is valid. */

@@ -63,3 +63,12 @@ export const noMemory: Memory = {
 
 /** Returns what replaces a file's newest content if that is invalid or blank. */
 export const lastGoodOf = (file: FileMemory | undefined): ConfigContent | undefined => file?.running ?? file?.stored
+
+/**
+ * Returns the content from which a file's settings come. That is not always the running content, because conflicts are
+ * resolved after the settings: a version that a conflict has rejected does not run, but its valid settings apply.
+ */
+export function settingsSourceOf({ settings, files }: Memory, path: string): ConfigContent | undefined {
+  if (settings.isRejected || settings.resolution === undefined) return files.get(path)?.running
+  return settings.resolution.present.find(({ file, ok }) => file === path && ok)
+}

@@ -32,15 +32,15 @@ export function chooseVersion(current: CurrentFile, contributionOf: Contribution
 }
 
 /**
- * Returns a file's newest content, with two exceptions in which the last good content stays. A blank file may still be
- * being written. An HCL file that has lost a setting may be incomplete, and settings apply together.
+ * Returns a file's newest content, with two exceptions in which an earlier content stays. An HCL file that has lost a
+ * setting may be incomplete, and settings apply together. A blank file may still be being written.
  */
 function candidateOf(current: CurrentFile): ConfigContent {
   const newest = current.file.content
   const lastGood = lastGoodOf(current)
-  if (newest === lastGood || lastGood?.ok !== true) return newest
-  const mayBeIncomplete = current.isSettling === true && lacksKeys(newest.settings, current.running?.settings)
-  return newest.blank || mayBeIncomplete ? lastGood : newest
+  const { settingsSource } = current
+  if (settingsSource !== undefined && lacksKeys(newest.settings, settingsSource.settings)) return settingsSource
+  return newest.blank && lastGood?.ok === true ? lastGood : newest
 }
 
 /** Returns a version if it has no error of its own. */
