@@ -46,7 +46,8 @@ export async function run(): Promise<void> {
     withSingleServer({ 'acl.json': { acl } }, async withAcls => {
       for (const agent of [withoutAcls, withAcls]) await seed(agent)
       for (const one of cases(withAcls)) {
-        let [ours, bare] = [worst, worst]
+        let ours = worst
+        let bare = worst
         for (let round = 0; round < rounds; round++) {
           ours = better(ours, measure(withAcls, one))
           bare = better(bare, measure(withoutAcls, one))

@@ -38,7 +38,8 @@ async function measure(size: number): Promise<Times> {
     const load = performance.now() - startedAt
     const served = (await agent.get<readonly string[]>('/v1/kv/config/?keys')).length
     if (served !== size) throw new Error(`${served} of ${size} keys are served after the reload`)
-    const [durations, cpuBefore] = [[] as number[], cpuMs()]
+    const durations = [] as number[]
+    const cpuBefore = cpuMs()
     for (let i = 0; i < edits; i++) {
       const index = (await agent.api('/v1/kv/config/key-0')).headers.get('x-consul-index') ?? ''
       const changed = agent.api(`/v1/kv/config/key-0?index=${index}`)

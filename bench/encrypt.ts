@@ -32,7 +32,8 @@ interface Case {
   readonly lua?: string
 }
 
-const [health, key] = ['/v1/health/service/few?passing', '/v1/kv/bench/7'] as const
+const health = '/v1/health/service/few?passing'
+const key = '/v1/kv/bench/7'
 
 const cases: readonly Case[] = [
   { label: 'PUT kv through a follower', agentOf: ({ follower }) => follower, target: '', lua: puts },
@@ -98,7 +99,8 @@ function measure({ label, agentOf, target, lua }: Case, plaintext: Side, encrypt
   })
   const medianOf = (at: 0 | 1, figure: keyof RoundResult): number =>
     quantiles(pairs.map(pair => pair[at][figure])).median
-  const [before, after] = [medianOf(0, 'rate'), medianOf(1, 'rate')]
+  const before = medianOf(0, 'rate')
+  const after = medianOf(1, 'rate')
   const cpu = ([0, 1] as const).map(at => medianOf(at, 'microseconds').toFixed(0))
   row(
     'encrypt',

@@ -21,7 +21,8 @@ type Write = (caller: number, number: number) => Promise<unknown>
 /** Measures conditional puts through the etcd store against bare gRPC calls, and read barrier latency. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
-  const [client, peer] = [await freePort(), await freePort()]
+  const client = await freePort()
+  const peer = await freePort()
   const etcd = spawn(
     'etcd',
     [

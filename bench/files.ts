@@ -73,7 +73,8 @@ async function measureIdle({ pid = 0 }: ChildProcess): Promise<void> {
 
 /** Edits a file by rename, and times each edit until DNS returns the new port. */
 async function measureEdits(dns: Resolver, conf: string): Promise<{ median: number; p99: number }> {
-  const [name, file] = ['service-7', 'service-7.json']
+  const name = 'service-7'
+  const file = 'service-7.json'
   const times: number[] = []
   for (let i = 0; i < edits; i++) {
     const port = 20_000 + i

@@ -65,7 +65,8 @@ async function runScenario(scenario: Scenario, build: string, entries: readonly 
     })
     await scenario(server, entries, async (label, step) => {
       fs.writeFileSync(pauses, '')
-      const [wasRunning, startedAt] = [server.running, performance.now()]
+      const wasRunning = server.running
+      const startedAt = performance.now()
       await step()
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(1)
       await sleep(settleMs)
@@ -120,7 +121,8 @@ const onEtcd: Scenario = async (server, entries, measure) => {
   await withEtcd('unix://client:0', async () => {
     const checks = entries.filter(({ key }) => key.startsWith('check/'))
     await fill(openStore(), [...checks, ...entries.filter(({ key }) => key === 'node/node-0')])
-    const [store, channel] = [openStore(), new EtcdChannel(connection)]
+    const store = openStore()
+    const channel = new EtcdChannel(connection)
     await channel.call(methods.compact, { revision: await store.barrier(), physical: true }, { timeout: 60_000 })
     channel.close()
     await store.close()

@@ -40,7 +40,8 @@ export async function run(nodes = 3000): Promise<void> {
     console.log('migration: skipped, because it needs --peer with a Consul binary')
     return
   }
-  const [old, cluster] = [new Cluster(), new Cluster()]
+  const old = new Cluster()
+  const cluster = new Cluster()
   try {
     const consul = await startLargeConsul(old, options.peer, nodes)
     const proxy = await countingProxy(consul)
@@ -62,7 +63,8 @@ export async function run(nodes = 3000): Promise<void> {
       seconds(performance.now() - startedAt),
     )
     const measureLoad = async (label: string, ms: number): Promise<void> => {
-      const [{ bytes }, cpu] = [proxy, cpuSeconds(consul.pid ?? 0)]
+      const { bytes } = proxy
+      const cpu = cpuSeconds(consul.pid ?? 0)
       await sleep(ms)
       const percent = ((cpuSeconds(consul.pid ?? 0) - cpu) * 100_000) / ms
       print(label, `${((proxy.bytes - bytes) / 1e6).toFixed(2)} MB`, `Consul uses ${percent.toFixed(0)} % of a core`)

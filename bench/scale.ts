@@ -49,7 +49,8 @@ const summary = ({ cpu, megabytes, files, bytesPerSecond }: ServerUsage): string
   `${(100 * cpu).toFixed(1)}% of a core, ${megabytes.toFixed(0)} MB, ${files} files, ${(bytesPerSecond / 1e3).toFixed(0)} KB/s`
 
 async function measureIdle(cluster: Cluster, fleet: Fleet, agents: number): Promise<void> {
-  const [added, startedAt] = [agents - fleet.running.size, performance.now()]
+  const added = agents - fleet.running.size
+  const startedAt = performance.now()
   await fleet.start(added)
   console.log(`${added} more agents have synced after ${((performance.now() - startedAt) / 1000).toFixed(0)} s`)
   await setTimeout(durationMs.settle)
@@ -75,7 +76,8 @@ async function memberListBytes(cluster: Cluster, fleet: Fleet): Promise<{ list: 
 /** Replaces 1% of the agents each minute. Half of them leave, and the others are killed. */
 async function churn({ servers }: Cluster, fleet: Fleet): Promise<void> {
   const count = Math.ceil((fleet.running.size / 100) * (durationMs.churnStep / 60_000))
-  const [cpuBefore, startedAt] = [sumOf(fleet.pids, cpuSeconds), performance.now()]
+  const cpuBefore = sumOf(fleet.pids, cpuSeconds)
+  const startedAt = performance.now()
   let failures = 0
   const usage = await usageDuring(servers, async () => {
     failures = await falseFailuresDuring(servers, fleet, async () => {

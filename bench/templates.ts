@@ -13,7 +13,8 @@ const idleSeconds = 10
 /** Each template lists the three instances of its own service. The baseline has the same services and no templates. */
 export async function run(size?: number): Promise<void> {
   for (const count of size === undefined ? [100, 1000] : [size]) {
-    const [bare, full] = [await measure(count, false), await measure(count, true)]
+    const bare = await measure(count, false)
+    const full = await measure(count, true)
     const { median, p99 } = quantiles(full.times)
     const without = (text: string): string => `without templates: ${text}`
     const report = (label: string, ours: string, notes: string): void => {
@@ -64,7 +65,8 @@ async function measure(count: number, hasTemplates: boolean) {
     const megabytes = residentMegabytes(pid)
     const times: number[] = []
     for (let change = 0; change < changes; change++) {
-      const [i, port] = [change % count, 10_000 + change]
+      const i = change % count
+      const port = 10_000 + change
       const body = JSON.stringify({ Node: 'far', Address: '192.0.2.1', Service: { Service: `s${i}`, Port: port } })
       const startedAt = performance.now()
       await fetch(`http://127.0.0.1:${http}/v1/catalog/register`, { method: 'PUT', body })

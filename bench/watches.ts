@@ -31,9 +31,11 @@ export async function run(keys = 20_000): Promise<void> {
 }
 
 async function measureRequests({ ours, peer }: Sides): Promise<void> {
-  const [own, other] = [await watchKeys(ours), peer && (await watchKeys(peer))]
+  const own = await watchKeys(ours)
+  const other = peer && (await watchKeys(peer))
   for (let round = 0; round < rounds; round++) for (const side of [own, other]) await side?.change(`round ${round}`)
-  const [result, compared] = [own.finish(), other?.finish()]
+  const result = own.finish()
+  const compared = other?.finish()
   row(
     'watches',
     `${requests.toLocaleString('en')} blocking requests to a client agent: 20 changed keys arrive`,
@@ -81,11 +83,15 @@ async function measureTemplate(count: number): Promise<void> {
       command: commandOf(program),
       conf: { 'agent.json': securedSettings },
     })
-    const [[server], [client], keys] = [cluster.servers, cluster.clients, keyNames(count)]
+    const [server] = cluster.servers
+    const [client] = cluster.clients
+    const keys = keyNames(count)
     if (server === undefined || client === undefined) throw new Error('no agents')
     await setKeys(server.url, keys, 'initial')
     const megabytes = () => cluster.agents.map(({ pid = 0 }) => residentMegabytes(pid))
-    const [before, countOf, times] = [megabytes(), declareTemplate(client, keys), [] as number[]]
+    const before = megabytes()
+    const countOf = declareTemplate(client, keys)
+    const times = [] as number[]
     const firstMs = await timeUntil(async () => countOf('initial') === count, 100)
     for (let round = 0; round < rounds; round++) {
       await timeUntil(async () => (await blockedOn(cluster.servers)) >= count, 100)

@@ -23,7 +23,8 @@ function anchorsOf(text: string): ReadonlySet<string> {
   const anchors = new Set<string>()
   for (const [, heading = ''] of withoutCode(text).matchAll(/^#{1,6} (.+)$/gm)) {
     const anchor = slugify(heading.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1'))
-    let [unique, times] = [anchor, 0]
+    let unique = anchor
+    let times = 0
     while (anchors.has(unique)) unique = `${anchor}-${++times}`
     anchors.add(unique)
   }

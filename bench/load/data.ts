@@ -18,7 +18,8 @@ export async function generateEntries(instances: number): Promise<readonly Store
   for (const chunk of chunks(nodes, 500))
     await Promise.all(
       chunk.map(async at => {
-        const [name, address] = [`node-${at}`, `10.1.${at >> 8}.${at & 255}`]
+        const name = `node-${at}`
+        const address = `10.1.${at >> 8}.${at & 255}`
         const agent = { id: randomUUID(), name, datacenter: 'dc1', address, wanAddress: address, build: '1.0.0' }
         const info = { ...agent, ports: { raft: 0, lan: 8301, wan: 0 }, server: false }
         await catalog.execute(memberAlive({ info, tags: clientTags(info), probeKey: randomUUID(), mark }))

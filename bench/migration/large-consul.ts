@@ -23,7 +23,8 @@ export async function allowLookups(agent: ClusterAgent): Promise<void> {
 
 /** The operation that writes the check of an instance. */
 export const setCheck = (node: number, service: number, Status: string): object => {
-  const [ServiceID, Output] = [`instance-${service}`, `HTTP GET /health: 200 OK Output: {"time":${Date.now()}}`]
+  const ServiceID = `instance-${service}`
+  const Output = `HTTP GET /health: 200 OK Output: {"time":${Date.now()}}`
   return {
     Check: {
       Verb: 'set',

@@ -18,7 +18,8 @@ const roundsMs = [5000, 5100, 5200, 5300, 5400]
 export async function measureFlapping(cluster: Cluster): Promise<void> {
   const leader = await cluster.leader()
   const { SecretID: token } = await createApplicationToken(leader)
-  let [port, current] = [0, 0]
+  let port = 0
+  let current = 0
   const change = (): Promise<string> => {
     current = 0
     return leader.put('/v1/catalog/register', {
@@ -40,7 +41,8 @@ export async function measureFlapping(cluster: Cluster): Promise<void> {
     await timeUntil(async () => current === watchers)
     const lastMs: number[] = []
     const writeMs: number[] = []
-    const [cpuBefore, startedAt] = [cpuSeconds(agent.pid ?? 0), performance.now()]
+    const cpuBefore = cpuSeconds(agent.pid ?? 0)
+    const startedAt = performance.now()
     for (const roundMs of roundsMs) {
       const writes = latencyOf({ url: `${agent.url}/v1/kv/quiet`, token: rootToken, isWrite: true }, roundMs)
       for (const until = performance.now() + roundMs; performance.now() < until;)

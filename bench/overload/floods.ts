@@ -21,7 +21,8 @@ const floods = [
 /** One application floods a client agent or the leader on 64 connections, while another reads and writes there. */
 export async function measureFloods(cluster: Cluster): Promise<void> {
   const leader = await cluster.leader()
-  const [heavy, quiet] = [await createApplicationToken(leader), await createApplicationToken(leader)]
+  const heavy = await createApplicationToken(leader)
+  const quiet = await createApplicationToken(leader)
   await leader.put('/v1/kv/quiet', 'v')
   for (const agent of [...cluster.clients, leader]) {
     const probe = async (): Promise<readonly [read: number, write: number]> => {

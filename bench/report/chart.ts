@@ -1,7 +1,8 @@
 const size = { width: 890, labels: 400, row: 22, top: 40, plot: 420 }
 /** The axis is logarithmic, so that half and twice are equally far from 1. */
 const ticks = [0.25, 1, 4, 16, 64, 256]
-const [lowest, highest] = [1 / 16, 1024]
+const lowest = 1 / 16
+const highest = 1024
 
 const xOf = (ratio: number): number =>
   Math.round(
@@ -21,7 +22,9 @@ export function ratioChart(title: string, bars: readonly { readonly label: strin
     text(xOf(tick), height - 6, 'middle', `${tick}×`),
   ])
   const rows = bars.flatMap(({ label, ratio }, at) => {
-    const [y, x, one] = [size.top + at * size.row, xOf(Number(ratio)), xOf(1)]
+    const y = size.top + at * size.row
+    const x = xOf(Number(ratio))
+    const one = xOf(1)
     const fill = x < one ? '#c2410c' : '#1d4ed8'
     return [
       text(size.labels - 10, y + 15, 'end', label),

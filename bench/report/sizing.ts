@@ -37,7 +37,8 @@ const targetAgents = 10_000
  * sizes would magnify the noise.
  */
 function extrapolate(sizes: readonly MeasuredSize[]): MeasuredSize | undefined {
-  const [smallest, largest] = [sizes[0], sizes.slice(1).at(-1)]
+  const smallest = sizes[0]
+  const largest = sizes.slice(1).at(-1)
   if (smallest === undefined || largest === undefined || largest.agents >= targetAgents) return undefined
   const steps = (targetAgents - largest.agents) / (largest.agents - smallest.agents)
   const at = (key: keyof MeasuredSize): number => largest[key] + steps * (largest[key] - smallest[key])

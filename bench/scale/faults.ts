@@ -31,7 +31,8 @@ export async function killLeader(cluster: Cluster, fleet: Fleet): Promise<void> 
   row('scale', `${sizeOf(fleet)}, leader and its etcd killed: agents marked as failed`, String(killed), '')
 
   const files = (): number[] => cluster.servers.map(openFiles)
-  let [failedQueries, took] = [0, 0]
+  let failedQueries = 0
+  let took = 0
   const returned = await falseFailuresDuring(cluster.servers, fleet, async () => {
     const startedAt = performance.now()
     await leader.start()
@@ -57,7 +58,8 @@ function restorePriority({ pid = 0, etcd }: ClusterAgent): void {
 /** With `isStarved`, the servers run at a low priority for two leases, beside a busy loop on each core. */
 export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: boolean): Promise<void> {
   const starvedMs = isStarved ? 2 * memberTtl(fleet.running.size) : 0
-  let [took, disconnected] = [0, 0]
+  let took = 0
+  let disconnected = 0
   await fleet.relapses()
   const failures = await falseFailuresDuring(servers, fleet, async () => {
     await Promise.all(servers.map(server => server.crash()))
@@ -96,7 +98,8 @@ export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: 
 
 export async function killAgents({ servers: [server] }: Cluster, fleet: Fleet): Promise<void> {
   const critical = async (): Promise<number> => (await server?.get<unknown[]>('/v1/health/state/critical'))?.length ?? 0
-  const [before, count] = [await critical(), Math.ceil(fleet.running.size / 100)]
+  const before = await critical()
+  const count = Math.ceil(fleet.running.size / 100)
   const [took] = await Promise.all([
     timeUntil(async () => (await critical()) >= before + count, 100),
     fleet.stop(count, 'exit'),

@@ -28,11 +28,13 @@ export async function usageDuring(servers: readonly ClusterAgent[], work: () => 
   const sampler = setInterval(() => {
     megabytes = Math.max(megabytes, ...pids.map(one => sumOf(one, residentMegabytes)))
   }, 1000)
-  const [before, startedAt] = [totals(), performance.now()]
+  const before = totals()
+  const startedAt = performance.now()
   await work().finally(() => {
     clearInterval(sampler)
   })
-  const [after, seconds] = [totals(), (performance.now() - startedAt) / 1000]
+  const after = totals()
+  const seconds = (performance.now() - startedAt) / 1000
   const rate = (key: 'cpu' | 'bytes'): number =>
     Math.max(...after[key].map((total, at) => total - (before[key][at] ?? 0))) / seconds
   return { cpu: rate('cpu'), megabytes, files: Math.max(...servers.map(openFiles)), bytesPerSecond: rate('bytes') }

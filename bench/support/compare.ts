@@ -58,7 +58,8 @@ export function compare(
   probeOf: (deployment: Deployment) => Probe,
   bare: readonly Probe[] = [],
 ): number {
-  const [ourProbe, peerProbe] = [probeOf(ours), peer && probeOf(peer)]
+  const ourProbe = probeOf(ours)
+  const peerProbe = peer && probeOf(peer)
   for (const probe of [ourProbe, peerProbe, ...bare]) probe?.(warmUp)
   const measured = Array.from({ length: rounds }, (_, round) => {
     // A program finishes its garbage collection and its writes during the next turn, so the order alternates.

@@ -58,7 +58,8 @@ export async function deploy(
         async () => (await get<unknown[]>(`${url}/v1/health/service/consul?passing`)).length === count,
         20,
       )
-    const [first, local] = [agents[0], agents.at(-1)]
+    const first = agents[0]
+    const local = agents.at(-1)
     if (first === undefined || local === undefined) throw new Error('no agents')
     await seed(first.url)
     const leader = await get<string>(`${first.url}/v1/status/leader`)
@@ -78,7 +79,8 @@ function start(
   flags: readonly string[],
   settings: object,
 ): BenchAgent {
-  const [dataDir, file] = [path.join(directory, 'data'), path.join(directory, 'agent.json')]
+  const dataDir = path.join(directory, 'data')
+  const file = path.join(directory, 'agent.json')
   const common = { node_name: `n${path.basename(directory)}`, bind_addr: address, client_addr: address }
   fs.mkdirSync(directory)
   fs.writeFileSync(

@@ -11,7 +11,8 @@ export async function withSingleServer(
 ): Promise<void> {
   const cluster = new Cluster()
   try {
-    const [command, flags] = [commandOf(program), ['-log-level=warn']]
+    const command = commandOf(program)
+    const flags = ['-log-level=warn']
     const agent = await cluster.add({ name: 'bench', role: 'server', expect: 1, conf, command, flags })
     await agent.start()
     await timeUntil(async () => (await agent.api('/v1/agent/ready')).status === 200)

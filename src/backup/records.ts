@@ -79,7 +79,8 @@ async function readMusterState(bytes: ByteReader, size: number, on: RecordReader
   }
   while (remaining > 0) {
     const header = await read(headerBytes)
-    const [keyLength, valueLength] = [header.readUInt32BE(0), header.readUInt32BE(4)]
+    const keyLength = header.readUInt32BE(0)
+    const valueLength = header.readUInt32BE(4)
     if (keyLength === 0) throw new Error('a record has no key')
     if (keyLength > maxBytes.key || valueLength > maxBytes.value) throw new Error('a record is too large')
     const key = (await read(keyLength)).toString()

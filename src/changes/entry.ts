@@ -42,7 +42,8 @@ export function periodOf(bytes: Buffer): { readonly from: number; readonly to: n
 
 /** Returns the entry for changes that are missing between two times, which are Unix milliseconds. */
 export function gapEntry(server: string, since: number, until: number, reason: string): ChangeEntry {
-  const [Since, Time] = [new Date(since).toISOString(), new Date(until).toISOString()]
+  const Since = new Date(since).toISOString()
+  const Time = new Date(until).toISOString()
   return { Time, Server: server, Kind: 'gap', Action: 'gap', Since, Reason: reason }
 }
 

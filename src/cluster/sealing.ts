@@ -6,7 +6,8 @@ import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:
  */
 
 const cipher = 'aes-256-gcm'
-const [ivBytes, tagBytes] = [12, 16]
+const ivBytes = 12
+const tagBytes = 16
 
 /** The kind of a message, and what it is valid for. A message does not open in another context. */
 export type SealContext = readonly [kind: 'status report' | 'challenge' | 'decision', ...scope: string[]]

@@ -117,7 +117,8 @@ export class ServerSelector {
    */
   async backOff(failures: number, signal: AbortSignalLike, { isUrgent = false } = {}): Promise<void> {
     const { rpc, clock, random } = this.#deps
-    const [recovered, ended] = [this.#recovered, new LightSignal()]
+    const recovered = this.#recovered
+    const ended = new LightSignal()
     const end = (): void => {
       ended.abort()
     }
@@ -270,7 +271,8 @@ export class ServerSelector {
   /** Requests can be waiting on other servers too, after an error or a move. */
   async #vacateOthers(): Promise<void> {
     const { rpc } = this.#deps
-    const [waiting, [, ...others]] = [rpc.longPollAddresses(), this.#all()]
+    const waiting = rpc.longPollAddresses()
+    const [, ...others] = this.#all()
     const vacateIfNeeded = async (address: string): Promise<void> => {
       const needsCheck = waiting.includes(address) && rpc.health(address).state !== 'slow'
       const isUsable = needsCheck ? await isCurrent(this.#deps, address) : rpc.health(address).state !== 'slow'

@@ -85,10 +85,12 @@ export class Http1Pool implements Transport, Http1Events {
 
   check(): void {
     const { clock, timings, health, address } = this.#deps
-    const [now, { patienceMs, silenceMs }] = [clock.monotonic(), timings()]
+    const now = clock.monotonic()
+    const { patienceMs, silenceMs } = timings()
     let allowedSilenceMs = Infinity
     for (const connection of [...this.#connections]) {
-      const [outgoing, waitedMs] = [connection.request?.outgoing, now - connection.since]
+      const outgoing = connection.request?.outgoing
+      const waitedMs = now - connection.since
       if (outgoing === undefined) continue
       const isUnwanted = connection.isAbandoned || outgoing === ping
       // The peer responds to later requests, so this connection is broken.

@@ -48,7 +48,8 @@ function valuesOf(change: DeclaredChange, secrets: SecretValues): readonly [befo
   if (change.op === 'remove') return [[], []]
   if (change.kind === 'check') return [checkValues(change.before?.definition), checkValues(change.declared.definition)]
   if (change.kind !== 'service') return [[], []]
-  const [before, after] = [change.before?.definition, change.declared.definition]
+  const before = change.before?.definition
+  const after = change.declared.definition
   if (before === undefined) return [serviceValues(undefined), serviceValues(after)]
   return [
     [...commonValues(before, secrets), ...serviceValues(before)],
@@ -97,11 +98,15 @@ export function partDetails(change: DeclaredChange): readonly string[] {
 export function changeDetails(change: DeclaredChange, secrets: SecretValues): readonly string[] {
   if (change.op === 'add' && change.isRestored === true) return ['restored from its unchanged file']
   const [previous, next] = valuesOf(change, secrets)
-  const [before, after] = [new Map(previous), new Map(next)]
+  const before = new Map(previous)
+  const after = new Map(next)
   const values = [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {
-    const [old = 'none', value = 'none'] = [before.get(key), after.get(key)]
+    const old = before.get(key) ?? 'none'
+    const value = after.get(key) ?? 'none'
     if (old === value) return []
-    const [name, from, to] = [secrets.mask(key), secrets.mask(old), secrets.mask(value)]
+    const name = secrets.mask(key)
+    const from = secrets.mask(old)
+    const to = secrets.mask(value)
     return change.op === 'add' ? `${name}: ${to}` : `${name}: ${from} -> ${to}`
   })
   return [...values, ...partDetails(change).map(line => secrets.mask(line))]

@@ -62,7 +62,8 @@ export function* walkKeyFiles(source: KeySource, name = '', ancestors?: readonly
     return
   }
   // Windows' inode numbers are too large for a number to tell neighbors apart.
-  const [id, above] = [canonicalPath(entry.path), ancestors ?? directoriesAbove(source, name)]
+  const id = canonicalPath(entry.path)
+  const above = ancestors ?? directoriesAbove(source, name)
   if (above.includes(id)) {
     yield { name, type: 'error', code: 'bad-file', reason: `${entry.path} is a link to a directory that contains it` }
     return
@@ -163,7 +164,8 @@ export const sizeError = ({ path: directory }: KeySource, entries: number, bytes
 
 /** Like {@link walkKeyFiles} for a whole source. Ends with an error if it is too large. */
 export function* listKeyFiles(source: KeySource): Generator<KeyFileEntry> {
-  let [entries, bytes] = [-1, 0]
+  let entries = -1
+  let bytes = 0
   for (const entry of walkKeyFiles(source)) {
     bytes += entry.type === 'file' ? entry.stats.size : 0
     const reason = sizeError(source, ++entries, bytes)

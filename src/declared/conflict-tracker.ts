@@ -80,7 +80,8 @@ export class ConflictTracker {
     const { catalog, server: self } = this.#deps
     const { section } = this.#kind
     return catalog.digests.of(`${section}:outline`).flatMap(({ server, digest: json }) => {
-      const [member, outline] = [catalog.members.get(server), parseOutline(json)]
+      const member = catalog.members.get(server)
+      const outline = parseOutline(json)
       if (server === self.toLowerCase() || member?.state !== 'alive') return []
       const digest = catalog.digests.get(section, server)?.digest ?? ''
       return outline?.digest === digest ? { ...outline, server: member.info.name } : []

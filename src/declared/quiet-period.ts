@@ -25,7 +25,8 @@ export class QuietPeriod {
 
   /** Accepts all objects that are to be deleted, and returns when each may be, in monotonic milliseconds. */
   deadlines(objects: readonly bigint[]): (object: bigint) => number {
-    const [before, now] = [this.#waiting, this.#clock.monotonic()]
+    const before = this.#waiting
+    const now = this.#clock.monotonic()
     this.#waiting = new Map(objects.map(object => [object, before.get(object) ?? now]))
     return object =>
       this.isReloaded ? -Infinity : Math.min(this.#changedAt + quietMs, (this.#waiting.get(object) ?? now) + maxDelayMs)

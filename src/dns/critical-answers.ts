@@ -35,7 +35,8 @@ export class CriticalAnswers {
   replace(query: DnsQuery, { critical, units, sources }: AnswerSet): CriticalAnswer | undefined {
     if (this.#sent.size > 0) this.#sent.delete(questionOf(query))
     if (critical === undefined || units.length === 0) return undefined
-    const [epoch, indexes] = [this.#epoch(), sources.map(topic => topic.index)]
+    const epoch = this.#epoch()
+    const indexes = sources.map(topic => topic.index)
     const isCurrent = (): boolean => epoch === this.#epoch() && sources.every(({ index }, at) => index === indexes[at])
     return { ...critical, question: questionOf(query), isCurrent }
   }

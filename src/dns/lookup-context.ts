@@ -370,6 +370,7 @@ export class DnsLookupContext {
  * reported at once.
  */
 function canReadInstance(access: DnsAccess, node: string, service: string): boolean {
-  const [canReadService, canReadNode] = [access.service(service), access.node(node)]
+  const canReadService = access.service(service)
+  const canReadNode = access.node(node)
   return canReadService && canReadNode
 }

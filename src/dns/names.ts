@@ -97,7 +97,8 @@ export const datacenterOf = (labels: readonly string[]): string | undefined =>
 /** Parses `SUBJECT.service.PORT.port[.DATACENTER]`. The port may be named like a keyword. */
 function parsePortName(labels: readonly string[], zone: string): ParsedName | undefined {
   const at = labels.findLastIndex((label, i) => label === 'service' && labels[i + 2] === 'port')
-  const [rest, port] = [labels.slice(at + 3), labels[at + 1]]
+  const rest = labels.slice(at + 3)
+  const port = labels[at + 1]
   const datacenter = datacenterOf(rest)
   // In `service.x.port.service.consul`, the labels are a tag and a service named "port".
   if (at < 1 || port === undefined || datacenter === undefined || rest.some(label => kinds.has(label))) return undefined

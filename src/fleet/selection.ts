@@ -76,7 +76,8 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
 }
 
 async function selectNodes({ catalog }: FleetFacts, authorizer: AclAuthorizer, selectors: readonly string[]) {
-  const [nodes, unmatched] = [new Set<string>(), new Array<AgentGroup>()]
+  const nodes = new Set<string>()
+  const unmatched = new Array<AgentGroup>()
   for (const selector of new Set(selectors.map(lower))) {
     const isPattern = hasWildcard(selector)
     const members = (

@@ -15,7 +15,8 @@ export function serversStatus(facts: FleetFacts, authorizer: AclAuthorizer): Ser
   const servers = serversOf(facts)
   const unhealthy = new Map<string, UnhealthyServer>()
   for (const [id, name] of servers) {
-    const [Status, member] = [statusOf(facts, id), facts.catalog.members.get(id)]
+    const Status = statusOf(facts, id)
+    const member = facts.catalog.members.get(id)
     const Node = canSeeAgent(authorizer, name) ? name : 'a server'
     if (Status !== undefined) unhealthy.set(id, { Node, Status, Since: timeText(member && absentSince(facts, member)) })
   }

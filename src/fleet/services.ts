@@ -96,7 +96,9 @@ export async function servicesStatus(
   )
   const affected = all.filter(({ passing, total }) => passing < Math.max(total, 1))
   const inState = (state: ServiceStatus['State']) => affected.filter(service => serviceState(service) === state)
-  const [down, degraded, maintenance] = [inState('down'), inState('degraded'), inState('maintenance')]
+  const down = inState('down')
+  const degraded = inState('degraded')
+  const maintenance = inState('maintenance')
   const services = {
     Total: all.length,
     Down: down.length,

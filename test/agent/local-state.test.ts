@@ -131,7 +131,8 @@ t.test("moving a service's definition to another line of its config file emits n
   const { local, announced } = observed()
   putWithChecks(local, service('web', { checks: [check('c')] }), file(2))
   announced()
-  const [services, checks] = [local.services().changes, local.checks().changes]
+  const services = local.services().changes
+  const checks = local.checks().changes
   putWithChecks(local, service('web', { checks: [check('c')] }), file(9))
   t.strictSame(announced(), [])
   t.ok(local.services().changes > services && local.checks().changes > checks, 'but the change counters advance')

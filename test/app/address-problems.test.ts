@@ -1,7 +1,8 @@
 import t from 'tap'
 import { addressFamilyProblems } from '../../src/app/problems/address-problems.js'
 
-const [ipv4, ipv6] = ['10.0.0.1', 'fd00::1']
+const ipv4 = '10.0.0.1'
+const ipv6 = 'fd00::1'
 
 interface Case {
   readonly bind: string

@@ -21,13 +21,13 @@ function machineWith(
   choose: (addresses: string[], choice: AddressChoice | undefined) => string | undefined,
   listeners = ['127.0.0.1'],
 ) {
-  const [clock, dataDir, history] = [new FakeClock(), temporaryDirectory(t), { hasChangedAddress: false }]
+  const clock = new FakeClock()
+  const dataDir = temporaryDirectory(t)
+  const history = { hasChangedAddress: false }
   const preview = (choice: AddressChoice | undefined) => {
     const advertiseAddr = choose(machine.addresses, choice)
-    const [cluster, addresses] = [
-      { lanBind: '0.0.0.0', wanBind: '::' },
-      { dns: listeners, http: [], https: [] },
-    ]
+    const cluster = { lanBind: '0.0.0.0', wanBind: '::' }
+    const addresses = { dns: listeners, http: [], https: [] }
     return advertiseAddr === undefined
       ? undefined
       : { advertiseAddr, advertiseAddrWan: advertiseAddr, dataDir, cluster, addresses }

@@ -105,7 +105,8 @@ t.test('a check that is added to a healthy instance leaves it healthy until its 
 t.test('a new leader continues from the stored status, and needs all failures of the threshold', async t => {
   const [dc, web] = await Promise.all([openDatacenter(t), startWebServer(t)])
   const files = rds(http(web, { failures_before_critical: 4 }))
-  const [s1, s2] = [await dc.start(files), await dc.start(files)]
+  const s1 = await dc.start(files)
+  const s2 = await dc.start(files)
   const first = checksOf(t, s1)
   await waitFor(dc, /^passing/)
   await first.checks.stop()
@@ -118,7 +119,8 @@ t.test('a new leader continues from the stored status, and needs all failures of
 
 t.test('while files differ, a check goes on with the definition that the catalog has', async t => {
   const [dc, web, next] = await Promise.all([openDatacenter(t), startWebServer(t), startWebServer(t)])
-  const [s1, s2] = [await dc.start(rds(http(web))), await dc.start(rds(http(web)))]
+  const s1 = await dc.start(rds(http(web)))
+  const s2 = await dc.start(rds(http(web)))
   s1.write(rds(http(next, { interval: '1h' })))
   await dc.run(2000)
   checksOf(t, s1)
@@ -192,7 +194,8 @@ t.test('a node that is no longer declared is a problem until it is deleted, or a
 
 t.test('servers that differ in run_catalog_checks report it', async t => {
   const dc = await openDatacenter(t)
-  const [s1, s2] = [await dc.start(optIn()), await dc.start()]
+  const s1 = await dc.start(optIn())
+  const s2 = await dc.start()
   await dc.run(4000)
   t.strictSame(s1.problems(), [
     'declared-conflict external_nodes: "external_nodes" is not declared on s2, so the checks from the catalog run only while the leader is a server that enables them',
@@ -263,7 +266,8 @@ t.test('the setting runs definitions from the catalog, survives a registration, 
   t.equal(web.requests, 0)
   write(optIn())
   await waitFor(dc, /^passing checked by s1/)
-  const [started, before] = [dc.clock.now(), web.requests]
+  const started = dc.clock.now()
+  const before = web.requests
   await runs(dc, web, 3)
   t.ok(dc.clock.now() - started >= (web.requests - before - 2) * 1000, 'the interval is at least a second')
   await dc.catalog.execute(terraform)

@@ -13,7 +13,8 @@ const leak = /Zq9/
 void t.test(
   'a client agent reports a failing auto-join lookup, joins once it succeeds, and never shows its credentials',
   async t => {
-    const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
+    const mock = await startCloudMock(t)
+    const cluster = newCluster(t)
     mock.api = () => [403, '<Message>Zq9Zq9A may not describe instances</Message>']
     const keys = (letter: string): string => `access_key_id=Zq9Zq9${letter} secret_access_key="Zq9 Zq9${letter}"`
     const entry = `provider=aws tag_key=a tag_value=b region=r endpoint=${mock.url}`
@@ -53,7 +54,9 @@ void t.test(
 )
 
 void t.test('the validate, check-config, plan, reload and join commands run no auto-join lookup', async t => {
-  const [mock, cluster, script] = [await startCloudMock(t), newCluster(t), scriptEntry(t, 'echo 127.0.0.1')]
+  const mock = await startCloudMock(t)
+  const cluster = newCluster(t)
+  const script = scriptEntry(t, 'echo 127.0.0.1')
   const agent = await (await cluster.add({ name: 's1', role: 'server', expect: 1, env: mock.env })).start()
   const entries = [script.entry, 'provider=gce tag_value=a', `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`]
   agent.write('a.json', { server: true, retry_join_wan: entries })

@@ -76,16 +76,15 @@ void t.test('the AWS emulator moto accepts the request signature, and auto-join 
 })
 
 void t.test('servers form a cluster by EC2 tag auto-join, and agents find them again at new addresses', async t => {
-  const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
+  const mock = await startCloudMock(t)
+  const cluster = newCluster(t)
   const moto = await startMoto(t, mock)
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: 'root', default: 'root' } }
   const encrypt = Buffer.alloc(32, 1).toString('base64')
   const plan = { env: mock.env, conf: { 'a.json': { retry_join: [moto.entry], retry_interval: '2s', acl, encrypt } } }
   for (const name of ['s1', 's2', 's3']) await cluster.add({ name, role: 'server', expect: 3, ...plan })
-  const [running, restarted] = [
-    await cluster.add({ name: 'c1', role: 'client', ...plan }),
-    await cluster.add({ name: 'c2', role: 'client', ...plan }),
-  ]
+  const running = await cluster.add({ name: 'c1', role: 'client', ...plan })
+  const restarted = await cluster.add({ name: 'c2', role: 'client', ...plan })
   // With ACLs, `start` waits for the cluster.
   const started = Promise.all(cluster.agents.map(agent => agent.start()))
   await until('the lookup fails', () => cluster.servers[0]?.output.includes('provider=aws: no addresses were found'))
@@ -111,7 +110,9 @@ void t.test('servers form a cluster by EC2 tag auto-join, and agents find them a
 })
 
 void t.test('agents in pods find each other through the Kubernetes API, also after the token rotates', async t => {
-  const [kube, cluster, directory] = [await startKubeApiServer(t), newCluster(t), temporaryDirectory(t)]
+  const kube = await startKubeApiServer(t)
+  const cluster = newCluster(t)
+  const directory = temporaryDirectory(t)
   const account = path.join(directory, 'secrets/kubernetes.io/serviceaccount')
   fs.mkdirSync(account, { recursive: true })
   fs.copyFileSync(kube.caFile, path.join(account, 'ca.crt'))
@@ -170,7 +171,8 @@ void t.test('agents in pods find each other through the Kubernetes API, also aft
 })
 
 void t.test("an agent in a pod trusts a cluster's CA that is an intermediate one", async t => {
-  const [cluster, directory] = [newCluster(t), temporaryDirectory(t)]
+  const cluster = newCluster(t)
+  const directory = temporaryDirectory(t)
   const account = path.join(directory, 'secrets/kubernetes.io/serviceaccount')
   fs.mkdirSync(account, { recursive: true })
   issueCertificate(account, 'company')
@@ -195,7 +197,8 @@ void t.test("an agent in a pod trusts a cluster's CA that is an intermediate one
 })
 
 void t.test('a server finds and joins another datacenter through DNS SRV records in retry_join_wan', async t => {
-  const [cluster, resolvConf] = [newCluster(t), path.join(temporaryDirectory(t), 'resolv.conf')]
+  const cluster = newCluster(t)
+  const resolvConf = path.join(temporaryDirectory(t), 'resolv.conf')
   const conf = { 'a.json': { ports: { dns: 53 }, service: { name: 'wan', port: 8302 } } }
   const first = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()
   fs.writeFileSync(resolvConf, `nameserver ${first.address}\n`)
@@ -206,7 +209,9 @@ void t.test('a server finds and joins another datacenter through DNS SRV records
 })
 
 void t.test('a client agent gets its auto_encrypt certificate even if auto-join also finds non-servers', async t => {
-  const [cluster, testRoot, mock] = [newCluster(t), testCa(), await startCloudMock(t)]
+  const cluster = newCluster(t)
+  const testRoot = testCa()
+  const mock = await startCloudMock(t)
   const { ca, cert, key } = writePem(temporaryDirectory(t), {
     ca: testRoot.ca,
     ...testRoot.sign('server.dc1.consul'),

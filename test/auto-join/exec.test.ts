@@ -31,7 +31,9 @@ void t.test('the error of an exec= entry in retry_join describes how its program
 })
 
 void t.test('a failed auto-join lookup is logged without secrets, and other entries are still joined', async t => {
-  const [log, secrets, failing] = [new RecordingLog(), new SecretValues(), scriptEntry(t, 'echo "$*" >&2; exit 1')]
+  const log = new RecordingLog()
+  const secrets = new SecretValues()
+  const failing = scriptEntry(t, 'echo "$*" >&2; exit 1')
   secrets.add('from-a-file')
   const autoJoin = newAutoJoin(t, [`${failing.entry} --token Zq9Xw7 from-a-file`, 'exec=echo ::1'], { log, secrets })
   t.equal(await autoJoin.join(['a', 'b'], count), 3)

@@ -33,7 +33,8 @@ void t.test(
 
 void t.test('WAN auto-join repeats until it finds another datacenter, and resumes when it loses contact', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [clock, script] = [new FakeClock(), scriptEntry(t, 'exit 1')]
+  const clock = new FakeClock()
+  const script = scriptEntry(t, 'exit 1')
   const w1 = await west.start('w1', { clock, autoJoin: newAutoJoin(t, [script.entry], { clock }) })
   const passing = (what: string, holds: () => boolean) => until(what, () => clock.advance(10_000).then(holds))
   const knows = (name: string) => () => w1.wan.members().some(one => one.name === name)

@@ -145,7 +145,8 @@ void t.test('sorting nodes by round-trip time is stable: the origin first, nodes
         return sorted.every((one, i) => {
           const next = sorted[i + 1]
           if (next === undefined) return true
-          const [here, there] = [distance(one.node), distance(next.node)]
+          const here = distance(one.node)
+          const there = distance(next.node)
           return here < there || (here === there && one.i < next.i)
         })
       },

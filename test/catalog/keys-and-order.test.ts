@@ -48,7 +48,8 @@ void t.test('index keys made of two strings sort by the first, then by the secon
 void t.test('the store key of a service is valid UTF-8 without control characters, and is unique', async () => {
   fc.assert(
     fc.property(anyUnits, anyUnits, anyUnits, anyUnits, (a, b, c, d) => {
-      const [one, other] = [serviceKey(a, b), serviceKey(c, d)]
+      const one = serviceKey(a, b)
+      const other = serviceKey(c, d)
       const whole = Buffer.from(one).toString() === one && !/\p{Cc}/u.test(one) && one.split('/').length === 3
       return whole && (one === other) === (a.toLowerCase() === c.toLowerCase() && b === d)
     }),

@@ -150,7 +150,8 @@ export class Model {
       ['c', 'checks'],
     ] as const) {
       for (const key of new Set([...before[table].keys(), ...after[table].keys()])) {
-        const [was, is] = [before[table].get(key), after[table].get(key)]
+        const was = before[table].get(key)
+        const is = after[table].get(key)
         if (JSON.stringify(was) === JSON.stringify(is)) continue
         this.revision = next
         this.changed = true

@@ -21,7 +21,9 @@ import { callerAllowed, callerBoundTo } from '../support/caller.js'
 import { checkData, kvData, nodeData, openCatalog, serviceData, uuid } from './samples.js'
 
 const address = '192.0.2.1'
-const [node, web, db] = ['node:write:n1', 'service:write:web', 'service:write:db']
+const node = 'node:write:n1'
+const web = 'service:write:web'
+const db = 'service:write:db'
 
 /** Node n1 has the check disk, the service web with ID web1 and the check web-up, and the service db. */
 async function setup(t: Test) {
@@ -246,7 +248,8 @@ t.test('anti-entropy reads only the services and checks its token may see, flagg
 t.test('a bound token writes only entries of its own node, and cannot add the service consul', async t => {
   const catalog = await setup(t)
   const allows = (bound: string, name: string): readonly boolean[] => {
-    const [caller, service] = [callerBoundTo(bound), { name }]
+    const caller = callerBoundTo(bound)
+    const service = { name }
     return [
       passes(() => {
         authorizeRegister(caller, catalog, { node: 'n1', address, service })

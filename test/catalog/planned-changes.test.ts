@@ -19,7 +19,8 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { hours, milliseconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../src/store/index.js'
 
-const [id, otherId] = ['a0000000-0000-4000-8000-000000000001', 'a0000000-0000-4000-8000-000000000002']
+const id = 'a0000000-0000-4000-8000-000000000001'
+const otherId = 'a0000000-0000-4000-8000-000000000002'
 const info = {
   id,
   name: 'N1',

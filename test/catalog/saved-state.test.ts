@@ -186,7 +186,8 @@ for (const [name, members, savedId, expected] of [
       if (id !== undefined) await catalog.execute(initializeClusterId(id))
       return catalog
     }
-    const [source, target] = [await open(savedId), await open(uuid('a'))]
+    const source = await open(savedId)
+    const target = await open(uuid('a'))
     for (let i = 1; i <= members; i++)
       await target.execute(memberAlive({ info: agentInfo(`n${i}`, String(i)), tags: {} }))
     await target.restore((await source.save()).entries)

@@ -9,7 +9,8 @@ const request = (services: ServiceData[], checks: CheckData[], more = {}) => ({
   remove: { services: [], checks: [] },
   ...more,
 })
-const [web, up] = [serviceData({ id: 'web' }), checkData({ id: 'up', serviceId: 'web' })]
+const web = serviceData({ id: 'web' })
+const up = checkData({ id: 'up', serviceId: 'web' })
 
 t.test('when anti-entropy renames a service, all its checks get the name, even those not in the sync', async t => {
   const { catalog } = await openCatalog(t)

@@ -107,7 +107,9 @@ t.test(
 
 t.test('copies stay within max_bytes, and a full log is not fetched again and again', async t => {
   const { servers, add, settle, listed, counts, time } = newServers(t, 1_000_000)
-  const [first] = [add(), add(), add()]
+  const first = add()
+  add()
+  add()
   for (let step = 0; step < 12; step++) {
     for (const { record } of servers) await record(500)
     await settle()
@@ -129,7 +131,8 @@ t.test('copies stay within max_bytes, and a full log is not fetched again and ag
 
 t.test('entries that a power failure has cut off a file are read from its copy', async t => {
   const { servers, add, settle, listed } = newServers(t)
-  const [first] = [add(), add()]
+  const first = add()
+  add()
   await first.record(5)
   await settle()
   servers.delete(first)
@@ -141,7 +144,8 @@ t.test('entries that a power failure has cut off a file are read from its copy',
 
 t.test('a server with a full disk reports that, and another server makes the copy', async t => {
   const { add, settle, time } = newServers(t)
-  const [first, full] = [add(), add()]
+  const first = add()
+  const full = add()
   full.disk.bavail = 0
   await settle()
   await first.record(5)
@@ -159,7 +163,8 @@ t.test('a server with a full disk reports that, and another server makes the cop
 
 t.test('the summaries of a removed server remain, and its gap starts at its last copy', async t => {
   const { add, settle, listed, time } = newServers(t)
-  const [first, second] = [add(), add()]
+  const first = add()
+  const second = add()
   await first.record(30, 'flapping')
   const recordedAt = Date.now()
   time.offset += 5000

@@ -11,7 +11,8 @@ const perFile = 1000
 
 /** Five files with one entry for each second. Reading a chunk takes a millisecond of the clock. */
 function largeLog(t: Test) {
-  const [directory, clock] = [temporaryDirectory(t), new FakeClock()]
+  const directory = temporaryDirectory(t)
+  const clock = new FakeClock()
   const start = clock.now() - 10_000_000
   const at = (second: number): number => start + second * 1000
   const entry = (second: number) => ({
@@ -55,7 +56,8 @@ function largeLog(t: Test) {
 t.test('a search that runs out of time returns what it has found, and where to continue', async t => {
   const { read } = largeLog(t)
   const found = new Set<string | undefined>()
-  let [until, searches] = [Infinity, 0]
+  let until = Infinity
+  let searches = 0
   for (; !Number.isNaN(until) && searches < 20; searches++) {
     const { entries } = await read({ until, timeout: 9 })
     for (const { Kind, Name } of entries) if (Kind === 'key') found.add(Name)

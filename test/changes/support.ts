@@ -27,7 +27,8 @@ const day = 86_400_000
 export function startChangeLog(options: Options = {}) {
   const { storage = new MemoryStorage(), clock = systemClock, server = 'n1', wasServer = false } = options
   const settings = { enabled: true, maxBytes: 100_000_000, maxAge: 7 * day, keyPrefixes: [], ...options }
-  const [log, metrics] = [new RecordingLog(), new RecordingMetrics()]
+  const log = new RecordingLog()
+  const metrics = new RecordingMetrics()
   const changeLog = new ChangeLog({ storage, settings, server, clock, log, metrics })
   changeLog.start(Promise.resolve(wasServer))
   const reader = new ChangeReader({ storage, changeLog, server, nodeId: server, clock })

@@ -23,7 +23,8 @@ async function listening(t: Test, server: Server): Promise<string> {
 
 void t.test("checks present the agent's client certificate and verify the configured server name", async t => {
   const testRoot = testCa()
-  const [agentCertificate, served] = [testRoot.sign('agent.test'), testRoot.sign('served.test')]
+  const agentCertificate = testRoot.sign('agent.test')
+  const served = testRoot.sign('served.test')
   const files = writePem(temporaryDirectory(t), {
     ca: testRoot.ca,
     cert: agentCertificate.cert,

@@ -30,7 +30,8 @@ t.test('the failures of a check are ignored for ten minutes of each shortage of 
 
 t.test('an agent at its limit of open files logs an error instead of failing its checks', async t => {
   const web = await startWebServer(t)
-  const [address, interval] = [`127.0.0.1:${web.port}`, '100ms']
+  const address = `127.0.0.1:${web.port}`
+  const interval = '100ms'
   const checks = [
     { name: 'http', http: `http://${address}/`, interval },
     { name: 'tcp', tcp: address, interval },

@@ -7,7 +7,8 @@ import { FakeClock } from '../support/fake-clock.js'
 import { definition, plainTls, someTcp } from './definition.js'
 
 /** The proportions of 5,000 targets on an agent, at a sixteenth of the size. */
-const [concurrency, targets] = [8, 313]
+const concurrency = 8
+const targets = 313
 
 /** While `far.hangs` is set, the targets whose IDs start with `far` time out. The target `slow` needs two seconds. */
 function setup() {

@@ -15,7 +15,8 @@ secrets.add(secret)
 const common = { random: () => 0, concurrency: 1, tls: plainTls, secrets }
 
 void t.test('a secret in the output of a TTL, container or alias check is masked before it is truncated', async t => {
-  const [clock, outputs] = [new FakeClock(), new Map<string, string>()]
+  const clock = new FakeClock()
+  const outputs = new Map<string, string>()
   const runner = createCheckRunner({
     ...common,
     clock,
@@ -37,7 +38,9 @@ void t.test('a secret in the output of a TTL, container or alias check is masked
 })
 
 void t.test('a secret in the output of a check that a container declares is masked', async t => {
-  const [clock, outputs, kind] = [new FakeClock(), new Set<string>(), someTcp(1000)]
+  const clock = new FakeClock()
+  const outputs = new Set<string>()
+  const kind = someTcp(1000)
   const checks = new PolledChecks(
     { ...common, clock },
     (_check, { output }) => void outputs.add(output),

@@ -16,7 +16,8 @@ for (const [bits, status] of [
 ] as const)
   void t.test(`the check of a service with a trusted RSA key of ${bits} bits is ${status}`, async t => {
     const folder = temporaryDirectory(t)
-    const [keyFile, caFile] = [path.join(folder, 'key.pem'), path.join(folder, 'cert.pem')]
+    const keyFile = path.join(folder, 'key.pem')
+    const caFile = path.join(folder, 'cert.pem')
     const subject = ['-subj', '/CN=check.test', '-addext', 'subjectAltName=IP:127.0.0.1']
     await run('openssl', [
       'req',

@@ -115,7 +115,8 @@ t.test('explain shows the change that excludes an instance from DNS, and otherwi
     }) as unknown as InstanceExplanation
   const explained = (changes: readonly ChangeRow[], ...Instances: InstanceExplanation[]) =>
     withLastChanges({ InDNS: Instances.some(one => one.InDNS), Instances } as unknown as DnsExplanation, changes)
-  const [failed, passed] = [row('check', 'critical', { ID: 'a' }), row('check', 'passing', { ID: 'b' })]
+  const failed = row('check', 'critical', { ID: 'a' })
+  const passed = row('check', 'passing', { ID: 'b' })
   const changes = [failed, passed, row('node', 'restarting'), row('check', 'critical', { ServiceID: 'other' })]
   t.equal(explained(changes, instance(false, 'critical')).Instances[0]?.LastChange, failed)
   t.equal(explained(changes, instance(true, 'passing')).Instances[0]?.LastChange, passed)

@@ -12,7 +12,8 @@ function fileOf(t: Test, content: object): string {
 }
 
 t.test('muster check runs checks once; its exit code is the worst status, not counting tag-setting checks', async t => {
-  const [web, down] = [await startWebServer(t), await startWebServer(t)]
+  const web = await startWebServer(t)
+  const down = await startWebServer(t)
   down.status = 503
   const http = (port: number) => ({ http: `http://127.0.0.1:${port}/`, interval: '1h', failures_before_critical: 3 })
   const file = fileOf(t, {

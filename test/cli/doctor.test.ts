@@ -122,7 +122,8 @@ t.test("muster doctor ignores an agent's directories if this machine lacks them,
 
 t.test('muster doctor does not run an etcd program from files that only the agent has named', async t => {
   const directory = temporaryDirectory(t)
-  const [program, mark] = [path.join(directory, '.etcd'), path.join(directory, '.has-run')]
+  const program = path.join(directory, '.etcd')
+  const mark = path.join(directory, '.has-run')
   fs.writeFileSync(program, `#!/bin/sh\ntouch ${mark}\n`, { mode: 0o755 })
   const server = { server: true, bootstrap_expect: 3, bind_addr: '127.0.0.1', store: { etcd: { program } } }
   writeConf(path.join(directory, 'agent.json'), server)

@@ -104,7 +104,8 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
 })
 
 t.test("muster explain shows when ACLs block a service's catalog sync or hide it from the DNS token", async t => {
-  const [dns, reader] = ['10000000-0000-4000-8000-000000000002', '10000000-0000-4000-8000-000000000003']
+  const dns = '10000000-0000-4000-8000-000000000002'
+  const reader = '10000000-0000-4000-8000-000000000003'
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root, agent: root, dns } }
   const services = [{ name: 'web', token: root }, { name: 'denied' }]
   const declared = {

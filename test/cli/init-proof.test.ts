@@ -16,12 +16,14 @@ import { writeFiles } from '../declared/datacenter.js'
 import { commandLine } from '../support/command-line.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-const [management, credential] = [uuid('1'), 'a'.repeat(64)]
+const management = uuid('1')
+const credential = 'a'.repeat(64)
 
 /** Runs `muster init` against an agent that has `agentsToken`. It is a repetition unless `restartStatus` is given. */
 async function init(t: Test, agentsToken: string, restartStatus?: number) {
   const home = temporaryDirectory(t)
-  const [File, credentialFile] = [path.join(home, initFileName), path.join(home, 'local-credential')]
+  const File = path.join(home, initFileName)
+  const credentialFile = path.join(home, 'local-credential')
   if (restartStatus === undefined)
     writeFiles(home, { [initFileName]: { acl: { enabled: true, tokens: { initial_management: management } } } })
   fs.writeFileSync(credentialFile, credential)

@@ -10,7 +10,8 @@ const rejection = { status: 409, body: 'the port is in use', headers: { 'x-muste
 
 /** Runs `muster init` against an agent that plans this file, and rejects the restart. */
 async function initWith(t: Test, File: string, changes: Partial<InitPlan> = {}, planned?: StubResponse) {
-  const [Uid, Gid] = [process.geteuid?.() ?? -1, process.getegid?.() ?? -1]
+  const Uid = process.geteuid?.() ?? -1
+  const Gid = process.getegid?.() ?? -1
   const plan = {
     File,
     State: 'missing',

@@ -32,7 +32,8 @@ void t.test('CLI commands read UTF-16 input files, reject Latin-1 files and trim
     fs.writeFileSync(path.join(cwd, 'f'), content)
     return muster(line.split(' '), { agent, cwd, env: { CONSUL_HTTP_TOKEN: `${token}\r` } })
   }
-  const [entries, rules] = ['[{"key":"größe","value":"MQ=="}]', 'key "größe" { policy = "read" }']
+  const entries = '[{"key":"größe","value":"MQ=="}]'
+  const rules = 'key "größe" { policy = "read" }'
   t.match(await withFile('kv import @f', utf16(entries)), { code: 0, out: 'Imported: größe' })
   t.match(await withFile('kv get -token-file=f größe', utf16(`${token}\r\n`)), { code: 0, out: '1' })
   t.match(await withFile('acl policy create -name=p -rules=@f', utf16(rules)), { code: 0, out: rules })

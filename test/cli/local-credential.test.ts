@@ -110,7 +110,8 @@ t.test('the local credential', async t => {
     const db = await cli('explain', 'db')
     t.match(db, { code: 0, out: /db on far at 192\.0\.2\.9/ })
     t.notMatch((await cli('explain', '-format=json', 'db')).out, 'unseen')
-    const [hidden, absent] = [await cli('explain', 'private'), await cli('explain', 'absent')]
+    const hidden = await cli('explain', 'private')
+    const absent = await cli('explain', 'absent')
     t.equal(hidden.code, 2)
     t.strictSame({ ...hidden, out: hidden.out.replaceAll('private', 'absent') }, absent)
   })

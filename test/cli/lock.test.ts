@@ -123,7 +123,8 @@ t.test('lock -n waits for the lock delay of a holder whose session has ended', a
     await put(`/v1/kv/jobs/i/${ID}?acquire=${ID}`)
     return ID
   }
-  const [long, short] = [await hold('60s'), await hold('2s')]
+  const long = await hold('60s')
+  const short = await hold('2s')
   await put('/v1/kv/jobs/i/.lock?flags=16210313421097356768', { Limit: 2, Holders: { [long]: true, [short]: true } })
   const endedAt = performance.now()
   for (const id of [long, short]) await put(`/v1/session/destroy/${id}`)

@@ -132,7 +132,8 @@ t.test('services list and kv sync work through a proxy that forwards only the pa
     if ((isAgent ?? isKey) === undefined) response.writeHead(404).end('<html>not found</html>')
     else response.writeHead(200, { 'X-Consul-Default-ACL-Policy': 'allow' }).end(isKey === undefined ? '{}' : '[]')
   })
-  const [port, cwd] = [await listen(t, server), temporaryDirectory(t, { a: 'a' })]
+  const port = await listen(t, server)
+  const cwd = temporaryDirectory(t, { a: 'a' })
   t.equal((await commandLine(['services', 'list'], { port })).code, 0)
   t.match(await commandLine(['kv', 'sync', '-plan', '.', 'app/'], { port, cwd }), { code: 2, out: '+ app/a' })
 })

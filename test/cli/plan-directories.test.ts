@@ -211,7 +211,8 @@ t.test('no format shows a secret that is added, changed or removed', async t => 
     }
     return { 'a.json': config }
   }
-  const [one, two] = [files('hunter1'), files('hunter2')]
+  const one = files('hunter1')
+  const two = files('hunter2')
   for (const [before, after] of [
     [{}, one],
     [one, two],

@@ -40,7 +40,8 @@ t.test('an equal change is printed once with its hosts, even if their services d
 
 t.test('changes that differ only in a hidden value are not merged', async t => {
   const config = (token: string) => ({ service: { name: 'web', token } })
-  const [before, after] = [checkout({ a: config('1'), b: config('1') }), checkout({ a: config('2'), b: config('3') })]
+  const before = checkout({ a: config('1'), b: config('1') })
+  const after = checkout({ a: config('2'), b: config('3') })
   t.match((await plan(t, before, after, layout)).out, /^On a:[^]*\nOn b:/)
 })
 
@@ -60,7 +61,8 @@ t.test('OLD may lack the shared directory and the hosts, and a large fleet is no
 })
 
 t.test('an error in a shared file is reported once, and fails the plan only in NEW', async t => {
-  const [good, bad] = [checkout({ a: {}, b: {} }), checkout({ a: {}, b: {} }, { 'common/a.json': '{' })]
+  const good = checkout({ a: {}, b: {} })
+  const bad = checkout({ a: {}, b: {} }, { 'common/a.json': '{' })
   t.match(await plan(t, good, bad, layout), { code: 1, err: /^new\/common\/a.json.* error .*\nThe plan is incomplete/ })
   t.match(await plan(t, bad, good, layout), { code: 2, err: /^old\/common\/a.json.* invalid-baseline.*\n$/ })
 })

@@ -13,7 +13,8 @@ import { needs } from '../support/needs.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-const [Uid, Gid] = [process.geteuid?.() ?? -1, process.getegid?.() ?? -1]
+const Uid = process.geteuid?.() ?? -1
+const Gid = process.getegid?.() ?? -1
 const initPlan = (File: string) =>
   ({
     File,
@@ -50,7 +51,8 @@ void t.test("an agent whose user does not own the directory can read init's file
 
 void t.test("a template's record of ACL filtering is private, and is not written through a link", async t => {
   const folder = temporaryDirectory(t)
-  const [destination, other] = [path.join(folder, 'out'), path.join(folder, 'other')]
+  const destination = path.join(folder, 'out')
+  const other = path.join(folder, 'other')
   fs.writeFileSync(other, 'old')
   fs.symlinkSync(other, `${baselineFile(destination)}-new`)
   baselineFiles(() => true, new RecordingLog()).set(destination, 'names')

@@ -9,7 +9,9 @@ const agentIn = (dataDir: string) =>
   ({ secret: '', file: path.join(dataDir, 'local-credential'), target: { kind: 'unix', path: '/socket' } }) as const
 
 t.test('a saved token is private, and belongs to one data directory and one node ID', async t => {
-  const [HOME, own, other] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
+  const HOME = temporaryDirectory(t)
+  const own = temporaryDirectory(t)
+  const other = temporaryDirectory(t)
   for (const dataDir of [own, other]) fs.writeFileSync(path.join(dataDir, 'node-id'), 'first')
   const tokens = new SavedTokens({ HOME })
   const file = await tokens.write(agentIn(own), 'secret')
@@ -21,7 +23,8 @@ t.test('a saved token is private, and belongs to one data directory and one node
 })
 
 t.test("root does not use another user's home for its saved tokens", async t => {
-  const [HOME, dataDir] = [temporaryDirectory(t), temporaryDirectory(t)]
+  const HOME = temporaryDirectory(t)
+  const dataDir = temporaryDirectory(t)
   await new SavedTokens({ HOME }).write(agentIn(dataDir), 'secret')
   fs.chownSync(HOME, 1001, 1001)
   t.equal(new SavedTokens({ HOME }).read(agentIn(dataDir)), undefined)

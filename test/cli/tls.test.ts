@@ -14,7 +14,8 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 /** Runs command lines within this process, in a folder. */
 function commandLine(cwd: string) {
   return async (line: string, env: Readonly<Record<string, string>> = {}) => {
-    let [out, err] = ['', '']
+    let out = ''
+    let err = ''
     const code = await dispatch(line.split(' '), {
       out: text => (out += Buffer.from(text).toString('utf8')),
       err: text => (err += text),
@@ -128,8 +129,10 @@ async function listening(t: Test, server: Server): Promise<string> {
 void t.test('a TLS connection error in the CLI names the certificate problem and the flag that fixes it', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
-  const [issuer, other] = [testCa(), testCa('Other CA')]
-  const [own, foreign] = [issuer.sign('cli.test'), other.sign('cli.test')]
+  const issuer = testCa()
+  const other = testCa('Other CA')
+  const own = issuer.sign('cli.test')
+  const foreign = other.sign('cli.test')
   writePem(folder, {
     'ca': issuer.ca,
     'other': other.ca,
@@ -148,7 +151,8 @@ void t.test('a TLS connection error in the CLI names the certificate problem and
   const good = await serve()
   const expired = await serve(issuer.sign('agent.test', 0.5))
   const strict = { ...issuer.sign('agent.test'), ca: issuer.ca, requestCert: true, rejectUnauthorized: true }
-  const [mutual, mutualTls12] = [await serve(strict), await serve({ ...strict, maxVersion: 'TLSv1.2' })]
+  const mutual = await serve(strict)
+  const mutualTls12 = await serve({ ...strict, maxVersion: 'TLSv1.2' })
   const plain = await listening(t, createPlain())
   const cases: readonly (readonly [address: string, flags: string, expected: RegExp])[] = [
     [good, '-ca-file other.pem', /is not trusted: .*\n.*-ca-file or -ca-path did not sign it/],

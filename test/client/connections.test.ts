@@ -24,7 +24,8 @@ function stoppedClock(t: Test): { now: number } {
 }
 
 t.test('a burst of client library lookups shares eight connections, and may take longer than a timeout', async t => {
-  const [clock, sockets] = [stoppedClock(t), new Set()]
+  const clock = stoppedClock(t)
+  const sockets = new Set()
   const port = await serve(t, (request, response) => {
     sockets.add(request.socket)
     clock.now += 100
@@ -44,7 +45,8 @@ t.test('stalled client library reads delay nothing else, can be aborted, and tim
   const stop = new AbortController()
   const burst = (options = {}) =>
     Promise.all(Array.from({ length: 20 }, () => client.kv.list('slow', options).catch(String)))
-  const [stalled, aborted] = [burst(), burst({ signal: stop.signal })]
+  const stalled = burst()
+  const aborted = burst({ signal: stop.signal })
   await client.lookup('web')
   await client.kv.watch('a')[Symbol.asyncIterator]().next()
   await (await client.register({ name: 'web', check: { ttl: 10 } })).deregister()
@@ -82,7 +84,8 @@ t.test('a queue of the client library that fails lets the event loop run', async
 })
 
 t.test('the client library copes with a closed idle connection, and never repeats a write', async t => {
-  const [clock, used] = [stoppedClock(t), new Set()]
+  const clock = stoppedClock(t)
+  const used = new Set()
   const port = await serve(t, ({ socket, method }, response) => {
     if (used.has(socket)) socket.destroy()
     else response.end(method === 'GET' ? '[]' : 'true')

@@ -66,7 +66,8 @@ const tokenWith = async (agent: ClusterAgent, grants: object): Promise<string> =
 
 const traefik = await folderWith('traefik', ['traefik'])
 async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
-  const [one, other] = [await startWebServer(t), await startWebServer(t)]
+  const one = await startWebServer(t)
+  const other = await startWebServer(t)
   other.body = 'other'
   // Traefik watches only service names and tags, so the port is in a tag too.
   const web = (port: number) => ({
@@ -303,7 +304,8 @@ async function rabbitmqCase(t: Test, agent: ClusterAgent): Promise<void> {
 /** Debian's build, which may be on the PATH, has no `consul_sd_configs`. */
 const prometheus = await folderWith('prometheus', ['prometheus', '../conda-meta'], ['prometheus'])
 async function prometheusCase(t: Test, agent: ClusterAgent): Promise<void> {
-  const [host, web] = [await loopbackAddress(), await loopbackAddress()]
+  const host = await loopbackAddress()
+  const web = await loopbackAddress()
   const discovery = { server: address(agent), token: management, services: ['scraped'], refresh_interval: '1s' }
   const config = { scrape_configs: [{ job_name: 'found', consul_sd_configs: [discovery] }] }
   start(

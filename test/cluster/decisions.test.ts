@@ -64,7 +64,8 @@ void t.test('a decision grants only what the token allows on what the request co
 
 void t.test('a decision is valid once, for one request to one agent, and for half a minute', async t => {
   const { clock, c1, c2 } = await open(t)
-  const [decision, late] = [await c1.decision(writer), await c1.decision(writer)]
+  const decision = await c1.decision(writer)
+  const late = await c1.decision(writer)
   t.throws(() => c2.verifier.accept(decision, request), denied)
   t.throws(() => c1.verifier.accept(decision, { ...request, method: 'GET' }), denied)
   t.throws(() => c1.verifier.accept(decision, { ...request, target: `${request.target}&a` }), denied)

@@ -145,7 +145,8 @@ void t.test('a server rejects malformed ACL denial reports, and caps huge counts
 
 void t.test('listing ACL denials merges those of all servers, and names the unresponsive servers', async t => {
   const clock = new FakeClock()
-  const [here, there] = [newTracker(clock), serverAt(clock)]
+  const here = newTracker(clock)
+  const there = serverAt(clock)
   here.addWithoutLogging('app', reads('x'))
   there.tracker.addWithoutLogging('app', reads('x'))
   there.tracker.addWithoutLogging('other', reads('y'))

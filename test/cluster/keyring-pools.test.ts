@@ -2,12 +2,9 @@ import t from 'tap'
 import { assertNoFailures, poolsOf, summarizePools } from '../../src/cluster/keyring/keyring-pools.js'
 import type { AgentKeyringResponse, AgentKeys } from '../../src/cluster/keyring/keyring-messages.js'
 
-const [one, two, join]: AgentKeys = [
-  { id: '1', text: 'k1=' },
-  { id: '2', text: 'k2=' },
-  { id: '1', text: 'join1_x' },
-]
-if (one === undefined || two === undefined || join === undefined) throw new Error('no keys')
+const one = { id: '1', text: 'k1=' }
+const two = { id: '2', text: 'k2=' }
+const join = { id: '1', text: 'join1_x' }
 
 const agent = (name: string, keys: AgentKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
 

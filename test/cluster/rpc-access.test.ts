@@ -31,7 +31,8 @@ async function denying() {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   await catalog.execute(initializeAcls({ now: clock.now() }))
-  const [writesNode, operates] = ['node "n1" { policy = "write" }', 'operator = "write"']
+  const writesNode = 'node "n1" { policy = "write" }'
+  const operates = 'operator = "write"'
   const rules = { [secret]: writesNode, [ops]: operates, [expired]: `${writesNode} ${operates}` }
   for (const [n, [one, text]] of Object.entries(rules).entries()) {
     const id = `00000002-0000-4000-8000-00000000000${n}`

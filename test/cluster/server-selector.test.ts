@@ -14,7 +14,8 @@ function selecting(initial: readonly State[], waiting = 'a', members = 3) {
   const clock = new FakeClock()
   const network = new MemoryNetwork(clock)
   const { client } = network.open('client:1')
-  const [interrupted, checks] = [new Map<string, boolean>(), { count: 0 }]
+  const interrupted = new Map<string, boolean>()
+  const checks = { count: 0 }
   let ends: { close(): void }[] = []
   let busy: readonly string[] = []
   const set = (states: readonly State[]): void => {

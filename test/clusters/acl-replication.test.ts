@@ -50,7 +50,8 @@ t.test('secondary datacenters replicate ACLs from the primary and enforce them w
       conf: rules({ datacenter, ...join }, { replication: master }),
     })
   }
-  const [second, third] = [await follower('second', 'dc2'), await follower('third', 'dc3')]
+  const second = await follower('second', 'dc2')
+  const third = await follower('third', 'dc3')
   second.write('copy.json', { acl: { enable_token_replication: true } })
   await Promise.all([first.start(), second.start(), third.start()])
   for (const agent of [second, third])

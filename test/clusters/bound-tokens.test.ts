@@ -65,7 +65,8 @@ const infoOf = async (agent: ClusterAgent) =>
 t.test("one client agent's tokens change no other node through the cluster ports or its agent", async t => {
   const cluster = newCluster(t)
   const server = await (await addServer(cluster, 's1')).start()
-  const [own, other] = [await startClient(cluster, server, 'c1'), await startClient(cluster, server, 'c2')]
+  const own = await startClient(cluster, server, 'c1')
+  const other = await startClient(cluster, server, 'c2')
   const external = { Node: 'nas', ID: randomUUID(), Address: '192.0.2.1', Service: { Service: 'db' } }
   await put(server, root, 'catalog/register', external)
   const all = await send(`${server.url}/v1/acl/token`, 'PUT', root, {
@@ -73,7 +74,8 @@ t.test("one client agent's tokens change no other node through the cluster ports
     BoundNode: 'c1',
   })
   const tokens = [...(Object.values(own.tokens) as string[]), (JSON.parse(all.text) as { SecretID: string }).SecretID]
-  const [ownInfo, info] = [await infoOf(own.agent), await infoOf(other.agent)]
+  const ownInfo = await infoOf(own.agent)
+  const info = await infoOf(other.agent)
   const state = async () => [await entriesOf(server, 'c2'), await entriesOf(server, 'nas')]
   // Otherwise its live member would hold the name against a heartbeat with another ID.
   await own.agent.stop()
@@ -154,7 +156,8 @@ t.test('tokens from a server of 0.3.0 are reported as unbound, and are bound in 
   const cluster = newCluster(t)
   const command = [process.execPath, await buildRelease(releases[3])] as const
   const server = await (await addServer(cluster, 's1', { command })).start()
-  const [own, other] = [await startClient(cluster, server, 'c1'), await startClient(cluster, server, 'c2')]
+  const own = await startClient(cluster, server, 'c1')
+  const other = await startClient(cluster, server, 'c2')
   const bind = (node: string) => asRoot(server, 'acl', 'agent-tokens', `-node=${node}`, '-bind')
   t.match(own.warning, /^Warning: the tokens of c1 are not bound/)
   t.match(await bind('c1'), { code: 1, err: 'cannot bind tokens' })

@@ -79,7 +79,8 @@ t.test('a cluster forms with a Consul-style setup: an encryption key, certificat
     ),
   )
 
-  const [chosen, other] = ['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384'] as const
+  const chosen = 'ECDHE-ECDSA-AES128-GCM-SHA256'
+  const other = 'ECDHE-ECDSA-AES256-GCM-SHA384'
   t.equal(await negotiatedCipher(one.address, `${other}:${chosen}`), chosen)
   t.match(await negotiatedCipher(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'other cipher suites are rejected')
 

@@ -24,7 +24,9 @@ t.test('the change log outlives the servers that recorded it', async t => {
     const conf = { 'a.json': { acl, retry_join: cluster.agents.map(({ address }) => address), retry_interval: '1s' } }
     return cluster.add({ name, role: 'server', expect: 3, conf })
   }
-  const [s1, s2, s3] = [await add('s1'), await add('s2'), await add('s3')]
+  const s1 = await add('s1')
+  const s2 = await add('s2')
+  const s3 = await add('s3')
   await Promise.all([s1, s2, s3].map(server => server.start()))
   await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive' })
   const names = ['on-s1', 'on-s2', 'on-s3']

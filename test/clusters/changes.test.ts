@@ -20,7 +20,8 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
   const add = (name: string, role: 'server' | 'client') =>
     cluster.add({ name, role, ...(role === 'server' && { expect: 3 }) })
   const agents = [await add('s1', 'server'), await add('s2', 'server'), await add('s3', 'server')] as const
-  const [c1, c2] = [await add('c1', 'client'), await add('c2', 'client')]
+  const c1 = await add('c1', 'client')
+  const c2 = await add('c2', 'client')
   for (const agent of cluster.agents) {
     const isServer = agents.includes(agent)
     const tokens = {

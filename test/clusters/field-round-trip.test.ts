@@ -39,7 +39,8 @@ t.test(
   'every service and check field is preserved by catalog sync, reads via a client agent, restart and snapshot',
   async t => {
     const cluster = await startCluster(t, { servers: 1, clients: 1 })
-    const [server, client] = [cluster.agents[0]!, cluster.agents[1]!]
+    const server = cluster.agents[0]!
+    const client = cluster.agents[1]!
     const [declared, registered, external] = ['file', 'api', 'catalog'].map(source =>
       Object.entries(variants).map(([variant, without]) => sampleService(`${source}-${variant}`, without)),
     ) as [ReturnType<typeof sampleService>[], ReturnType<typeof sampleService>[], ReturnType<typeof sampleService>[]]

@@ -34,7 +34,8 @@ void t.test(
   async t => {
     const { cluster, server } = await startFirstServer(t)
     const other = await startFirstServer(t, { encrypt: testKeys.other })
-    const [once, revoked] = [await createJoinToken(server, '-uses=1'), await createJoinToken(server)]
+    const once = await createJoinToken(server, '-uses=1')
+    const revoked = await createJoinToken(server)
     t.match(await asOperator(server, 'join-token revoke', revoked), { code: 0 })
     await (await addMachine(cluster, 'first', { token: once })).start()
     await waitForInstances(server, 'first')

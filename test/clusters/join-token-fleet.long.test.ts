@@ -64,7 +64,8 @@ void t.test('servers are added and removed with one command each, and a client a
   const { cluster, server: s1 } = await startFirstServer(t)
   const client = await (await addMachine(cluster, 'c1', { token: await createJoinToken(s1) })).start()
   await waitForInstances(s1, 'c1')
-  const [s2, s3] = [await addServer(cluster, 's2', s1), await addServer(cluster, 's3', s1)]
+  const s2 = await addServer(cluster, 's2', s1)
+  const s3 = await addServer(cluster, 's3', s1)
   const s4 = await addServer(cluster, 's4', s1)
   t.match(await asOperator(s2, 'remove', 's2'), { code: 1, err: 'is the server that received this request' })
 

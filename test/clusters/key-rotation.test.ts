@@ -15,7 +15,8 @@ function load(agent: ClusterAgent): () => Promise<{ readonly failures: readonly 
   const resolver = new Resolver({ timeout: 5000, tries: 1 })
   resolver.setServers([`${agent.address}:8600`])
   const failures: string[] = []
-  let [done, ended] = [0, false]
+  let done = 0
+  let ended = false
   const repeat = async (what: string, run: (number: number) => Promise<unknown>): Promise<void> => {
     for (let number = 0; !ended; number++) {
       await run(number).then(

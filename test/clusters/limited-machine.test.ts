@@ -60,14 +60,16 @@ void t.test('a machine whose token for its files is gone gets no unlimited one u
 void t.test('a request for another node has the permissions of its token, and no more', async t => {
   const { cluster, server } = await startFirstServer(t)
   const token = await createJoinToken(server)
-  const [owner, other] = [await addMachine(cluster, 'c1', { token }), await addMachine(cluster, 'c2', { token })]
+  const owner = await addMachine(cluster, 'c1', { token })
+  const other = await addMachine(cluster, 'c2', { token })
   await Promise.all([owner.start(), other.start()])
   await waitForInstances(server, 'c1', 'c2')
   const secretFor = async (service: string) => {
     const { out } = await asOperator(server, 'acl token create', `-service-identity=${service}`, '-format=json')
     return JSON.parse(out) as { readonly SecretID: string; readonly AccessorID: string }
   }
-  const [web, db] = [await secretFor('web'), await secretFor('db')]
+  const web = await secretFor('web')
+  const db = await secretFor('db')
   for (const agent of [server, other]) {
     const send = (method: string, target: string, secret: string) =>
       agent.api(`/v1/agent/${target}node=c1&token=${secret}`, { method })

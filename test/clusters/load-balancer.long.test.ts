@@ -104,7 +104,8 @@ t.test('HAProxy loses no request while all instances are replaced and the leader
   await until('every instance has had a request', () => backends.slice(0, size).every(({ requests }) => requests > 0))
 
   for (let at = 0; at < size; at += 3) {
-    const [leaving, joining] = [backends.slice(at, at + 3), backends.slice(size + at, size + at + 3)]
+    const leaving = backends.slice(at, at + 3)
+    const joining = backends.slice(size + at, size + at + 3)
     if (at === size / 2) await (await cluster.leader()).crash()
     for (const { id } of leaving) await client.put(`/v1/agent/service/maintenance/${id}?enable=true`)
     await until(

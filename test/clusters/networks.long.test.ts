@@ -18,7 +18,8 @@ interface Machine {
 
 /** Starts three servers, a client agent and a second datacenter, all on wildcards as in the Kubernetes manifest. */
 async function startAgents(t: Test, machines: readonly Machine[], settings: object) {
-  const [cluster, other] = [newCluster(t), newCluster(t)]
+  const cluster = newCluster(t)
+  const other = newCluster(t)
   const servers = machines.slice(0, 3).map(({ host }) => host.address)
   const agents: ClusterAgent[] = []
   for (const [i, name] of ['s1', 's2', 's3', 'c1', 'far'].entries()) {
@@ -43,7 +44,8 @@ async function startAgents(t: Test, machines: readonly Machine[], settings: obje
 
 async function smokeTest(t: Test, machines: readonly Machine[], settings: object): Promise<void> {
   const { cluster, agents } = await startAgents(t, machines, settings)
-  const [client, far] = [agents[3] ?? assert.fail(), agents[4] ?? assert.fail()]
+  const client = agents[3] ?? assert.fail()
+  const far = agents[4] ?? assert.fail()
   const everyone = { s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive' } as const
   const isHealthy = async (): Promise<void> => {
     await cluster.waitForMembers(everyone)
@@ -100,7 +102,8 @@ const layouts: Readonly<Record<string, (network: Network, host: Host) => Promise
     return { host: second, addresses: [host.address, second.address] }
   },
   'on machines with an IPv4 address and two IPv6 addresses': async (network, host) => {
-    const [second, third] = [await network.addAddress(host, 6), await network.addAddress(host, 6)]
+    const second = await network.addAddress(host, 6)
+    const third = await network.addAddress(host, 6)
     return { host: second, addresses: [host.address, second.address, third.address] }
   },
 }

@@ -78,7 +78,8 @@ async function twoServers(t: Test) {
   const cluster = newCluster(t)
   const add = async (name: string) =>
     (await cluster.add({ name, role: 'unconfigured', conf: { 'a.json': quick } })).start()
-  const [first, second] = [await add('s1'), await add('s2')]
+  const first = await add('s1')
+  const second = await add('s2')
   await shell(first, 'muster ready -wait=1m && muster init')
   const [, token = ''] = /initial_management: "(.*)"/.exec(fs.readFileSync(initFile(first), 'utf8')) ?? []
   const join = async (agent: ClusterAgent, through: ClusterAgent, create = 'muster join-token create -server') =>
@@ -172,7 +173,8 @@ void t.test('the fixes for a cloned client agent, a removed one and a denied ser
 void t.test('after a restore at another address, the fix of node-awaited ends the wait', async t => {
   const { cluster, server } = await startFirstServer(t)
   const token = await createJoinToken(server)
-  const [running, gone] = [await addMachine(cluster, 'c1', { token }), await addMachine(cluster, 'c2', { token })]
+  const running = await addMachine(cluster, 'c1', { token })
+  const gone = await addMachine(cluster, 'c2', { token })
   await Promise.all([running.start(), gone.start()])
   await waitForInstances(server, 'c1', 'c2')
   const file = path.join(temporaryDirectory(t), 'backup.snap')

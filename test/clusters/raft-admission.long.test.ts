@@ -32,7 +32,8 @@ void t.test('a server with the name of a running member gets no vote until that 
 
 void t.test('a voter that was replaced while it was down loses its vote, and stays out', async t => {
   const { cluster, server: s1 } = await startFirstServer(t, { autopilot: { cleanup_dead_servers: false } })
-  const [s2, old] = [await addServer(cluster, 's2', s1), await addServer(cluster, 's3', s1)]
+  const s2 = await addServer(cluster, 's2', s1)
+  const old = await addServer(cluster, 's3', s1)
   const setCleanup = (value: boolean) =>
     asOperator(s1, 'operator autopilot set-config', `-cleanup-dead-servers=${value}`)
   await setCleanup(false)

@@ -18,7 +18,8 @@ void t.test('checks follow the port of their service and the address of their no
   const cluster = newCluster(t)
   const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1 })).start()
   const client = await cluster.add({ name: 'c1', role: 'client', flags: [`-retry-join=${server.address}`] })
-  const [port, onLoopback] = [await listen(t, client.address), await listen(t, '127.0.0.1')]
+  const port = await listen(t, client.address)
+  const onLoopback = await listen(t, '127.0.0.1')
   const check = { http: '/health', interval: '1s', timeout: '1s' }
   const declare = (port: number) => {
     client.write('web.json', { service: { name: 'web', port, check, tags_from_checks: { up: check } } })

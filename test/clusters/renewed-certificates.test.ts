@@ -69,7 +69,8 @@ const httpsStatus = (agent: ClusterAgent, target: string, { ca, pairs }: Certifi
   })
 
 t.test('the CA and all certificates can be replaced under load without a failed request', async t => {
-  const [old, renewed] = [await createCertificates(t), await createCertificates(t)]
+  const old = await createCertificates(t)
+  const renewed = await createCertificates(t)
   const cluster = newCluster(t)
   const servers = await Promise.all(['s1', 's2'].map(name => add(cluster, name, 'server', old)))
   const client = await add(cluster, 'c1', 'client', old)
@@ -79,7 +80,9 @@ t.test('the CA and all certificates can be replaced under load without a failed 
   await cluster.waitForMembers({ s1: 'alive', s2: 'alive', c1: 'alive' })
 
   const agents = [...servers, client]
-  let [operator, writes, isDone] = [old, 0, false]
+  let operator = old
+  let writes = 0
+  let isDone = false
   const load = (async () => {
     while (!isDone) {
       await client.put(`/v1/kv/n${writes}`, String(writes))

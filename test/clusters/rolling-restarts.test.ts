@@ -8,7 +8,8 @@ import { Ledger } from './ledger.js'
 /** Repeats `run`. Returns a function that stops it and resolves with the failures and the number of runs. */
 function repeat(pause: number, run: () => Promise<string | undefined>) {
   const wrong: string[] = []
-  let [done, ended] = [0, false]
+  let done = 0
+  let ended = false
   const running = (async () => {
     while (!ended) {
       const failure = await run()

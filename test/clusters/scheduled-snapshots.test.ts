@@ -20,7 +20,9 @@ const untilFailing = (agent: HasApi, cause: RegExp) =>
   })
 
 t.test('every server of a cluster saves snapshots, and one without a quorum reports that it cannot', async t => {
-  const [cluster, shared, later] = [newCluster(t), temporaryDirectory(t), temporaryDirectory(t)]
+  const cluster = newCluster(t)
+  const shared = temporaryDirectory(t)
+  const later = temporaryDirectory(t)
   const conf = { 'snapshots.json': { snapshots: { directory: shared } } }
   const first = await (await cluster.add({ name: 'first', role: 'server', expect: 2, conf })).start()
   const flags = [`-retry-join=${first.address}`, '-retry-interval=1s']

@@ -52,7 +52,8 @@ void t.test('queries of enrolled machines fail over in both directions, and a fa
   ).start()
   const enroll = async (name: string, server: ClusterAgent) =>
     (await addMachine(cluster, name, { token: await until('a token exists', () => createJoinToken(server)) })).start()
-  const [near, far] = [await enroll('c1', primary), await enroll('c2', secondary)]
+  const near = await enroll('c1', primary)
+  const far = await enroll('c2', secondary)
   await waitForAnswer(far, 'web.query', far.address)
 
   t.equal(await lookUp(far, 'db.query'), 'SERVFAIL', 'the server has no DNS token yet')

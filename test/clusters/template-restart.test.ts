@@ -13,7 +13,8 @@ const contents = '{{range service "primary.db"}}{{.ID}}{{end}} {{range services}
 t.test('a restart of a client agent does not drop entries from rendered template files', async t => {
   const directory = temporaryDirectory(t)
   const cluster = await startCluster(t, { servers: 1, clients: 1, conf: { 'acl.json': { acl } } })
-  const [server, client] = [cluster.servers[0], cluster.clients[0]]
+  const server = cluster.servers[0]
+  const client = cluster.clients[0]
   if (server === undefined || client === undefined) throw new Error('no agents')
   const file = (name: string): string => path.join(directory, name)
   const command = (name: string): string => `echo "$(cat ${file(name)})" >> ${file(name)}.seen`

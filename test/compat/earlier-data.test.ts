@@ -36,7 +36,9 @@ void t.test('the export and exclusions wait until each server before 0.4.0 has l
 
 void t.test('an unmarked agent token counts only with its DNS token, and in a single datacenter', async t => {
   const token = (Description: string, second: number) => ({ Description, CreateTime: new Date(second * 1000).toJSON() })
-  const [dns, agent, handMade] = [token('DNS of n1', 1), token('agent n1', 0), token('agent n1', 60)]
+  const dns = token('DNS of n1', 1)
+  const agent = token('agent n1', 0)
+  const handMade = token('agent n1', 60)
   const found = (...datacenters: readonly string[]) =>
     unmarkedAgentTokens([dns, agent, handMade, token('agent n2', 0)], 'n1', () => Promise.resolve(datacenters))
   t.strictSame(await found('dc1'), { agent: [agent], config_file_service_registration: [], dns: [dns] })

@@ -36,7 +36,8 @@ if (isAtLeast(release, '0.2.0')) await seedNamedPorts(server)
 await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
 
 // The client agent has no cluster settings: only its data directory records that `join` made it a client.
-const [joined, client] = [await start('joined', false), await start('client', false)]
+const joined = await start('joined', false)
+const client = await start('client', false)
 await client.json('PUT', `/v1/agent/join/${joined.host}`)
 await until('it has restarted as a client agent', async () =>
   JSON.stringify(await readAgent(client)).includes('"server":false'),

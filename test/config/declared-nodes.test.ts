@@ -39,10 +39,8 @@ t.test('keys that need an agent are warnings and have no effect', t => {
 })
 
 t.test('HCL declares the same node as JSON, and a plan names the services and checks that change', t => {
-  const [db, check] = [
-    { name: 'db', check: { ttl: '5s' } },
-    { id: 'up', ttl: '5s' },
-  ]
+  const db = { name: 'db', check: { ttl: '5s' } }
+  const check = { id: 'up', ttl: '5s' }
   const conf = openConf(t, { 'data.json': node({ services: [db, { name: 'old' }], check }) })
   const before = conf.load()
   const hcl = `nodes {

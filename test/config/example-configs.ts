@@ -35,7 +35,8 @@ function withValue(root: unknown, steps: readonly string[], value: unknown, done
   if (step === undefined) return value
   const inner = (before: unknown): unknown => withValue(before, rest, value, [...done, step])
   if (step === '*' && nodeAt(done)?.kind === 'list') return [inner(Array.isArray(root) ? root[0] : undefined)]
-  const [fields, name] = [isObject(root) ? root : {}, step === '*' ? 'other' : step]
+  const fields = isObject(root) ? root : {}
+  const name = step === '*' ? 'other' : step
   return { ...fields, [name]: inner(fields[name]) }
 }
 

@@ -73,7 +73,9 @@ t.test('a named pipe in a config directory is reported without blocking the load
 
 t.test('config files and directories are read in the given order, each file once', t => {
   const folder = temporaryDirectory(t, { 'conf': { 'a.json': web(1) }, 'b.json': '{"service": {"name": "b"}}' })
-  const [conf, a, b] = [path.join(folder, 'conf'), path.join(folder, 'conf', 'a.json'), path.join(folder, 'b.json')]
+  const conf = path.join(folder, 'conf')
+  const a = path.join(folder, 'conf', 'a.json')
+  const b = path.join(folder, 'b.json')
   t.strictSame(validatePaths([b, conf, a]).files, [b, a])
   t.strictSame(validatePaths([a, b, `${conf}/`]).files, [a, b])
   t.strictSame(validatePaths([a, b, a]).diagnostics, [], 'not a duplicate of itself')

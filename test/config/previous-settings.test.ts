@@ -160,7 +160,8 @@ void t.test(
         source.start()
         for (let step = 0; step < 25; step++) {
           for (let edits = pick([1, 2, 3]); edits > 0; edits--) {
-            const [name, other] = [pick(names), pick(names)]
+            const name = pick(names)
+            const other = pick(names)
             const action = pick(['write', 'write', 'write', 'damage', 'remove', 'rename'])
             if (action === 'write') {
               const version = { meta: { [`v${step}-${edits}`]: 'x' }, hasAcl: random() < 0.2 }

@@ -70,7 +70,8 @@ const share = (propertyRuns(100) / 100) ** 3
 
 /** The text damaged at one position: truncated, one character removed, and typos inserted or substituted. */
 function corruptions(text: string, at: number, random: () => number): readonly string[] {
-  const [before, rest] = [text.slice(0, at), text.slice(at)]
+  const before = text.slice(0, at)
+  const rest = text.slice(at)
   const typed = typos.flatMap(typo => [before + typo + rest, before + typo + rest.slice(1)])
   return [before + rest.slice(1), ...[before, ...typed].filter(() => random() < share)]
 }

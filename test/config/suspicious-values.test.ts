@@ -87,7 +87,8 @@ const suspicious: readonly (readonly [string, unknown, string, unknown])[] = [
 t.test('a value that will not do what was meant gets one warning, and following its hint removes it', t => {
   for (const [key, value, problem, corrected] of suspicious) {
     const label = `${key}: ${JSON.stringify(value)}`
-    const [before, after] = [diagnosticsOf(configWith(key, value)), diagnosticsOf(configWith(key, corrected))]
+    const before = diagnosticsOf(configWith(key, value))
+    const after = diagnosticsOf(configWith(key, corrected))
     const hasProblem = warningsOf(configWith(key, value)).map(message => message.includes(problem))
     t.strictSame(hasProblem, [true], label)
     t.strictSame(before.filter(({ severity }) => severity === 'error').map(diagnosticLine), [], label)

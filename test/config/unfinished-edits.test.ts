@@ -76,7 +76,8 @@ t.test('a rejected file is loaded without a read when the API registers its serv
 })
 
 t.test('a new check does not hold the removal of its own service, in any order', async t => {
-  const [removal, addition] = [{ 'a.json': {} }, { 'c.json': checkOf('web') }]
+  const removal = { 'a.json': {} }
+  const addition = { 'c.json': checkOf('web') }
   for (const steps of [[removal, addition], [addition, removal], [{ ...removal, ...addition }]]) {
     const conf = watchedConf(t, { 'a.json': web })
     for (const step of steps) conf.change(step)

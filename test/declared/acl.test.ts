@@ -24,7 +24,9 @@ t.test('ACL objects track the config files that declare them, and those of the A
   const { catalog } = dc
   await addPolicy(catalog, 'by-api')
   const server = dc.add()
-  const [accessor, secret, rotated] = [randomUUID().toUpperCase(), randomUUID(), randomUUID()]
+  const accessor = randomUUID().toUpperCase()
+  const secret = randomUUID()
+  const rotated = randomUUID()
   const admin = { name: 'admin', accessor_id: accessor, secret_file: path.join(server.directory, 'admin.token') }
   server.write({
     'admin.token': secret,
@@ -108,7 +110,9 @@ t.test('of two tokens with one secret, one is written and the other is reported'
 
 t.test("the leader's ACL files apply although those of other servers differ, unless it declares none", async t => {
   const dc = await openDatacenter(t)
-  const [s1, s2, s3] = [await dc.start(policies('p', 'q')), await dc.start(acl({})), await dc.start(policies('p'))]
+  const s1 = await dc.start(policies('p', 'q'))
+  const s2 = await dc.start(acl({}))
+  const s3 = await dc.start(policies('p'))
   const lead = async (leader: typeof s1): Promise<readonly string[]> => {
     for (const server of dc.servers) server.declarations.setLeader(server === leader)
     await dc.run()
@@ -139,7 +143,8 @@ t.test('servers agree on a token whose secret is the same in files at different 
     ...acl({ tokens: [{ name: 't', secret_file: path.join(dc.directory, name, 'secret') }] }),
   })
   const secret = randomUUID()
-  const [s1, s2] = [await dc.start(files('s1', secret)), await dc.start(files('s2', secret))]
+  const s1 = await dc.start(files('s1', secret))
+  const s2 = await dc.start(files('s2', secret))
   s1.declarations.setLeader(true)
   await dc.run(4000)
   t.strictSame(s1.problems(), [])

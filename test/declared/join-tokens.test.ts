@@ -26,7 +26,8 @@ const declaring = ({ directory }: TestServer, fields: object = {}) => ({
 void t.test('a declared join token follows its files, and an edit does not reset its uses', async t => {
   const dc = await openDatacenter(t)
   const server = dc.add()
-  const [token, rotated] = [generate(), generate()]
+  const token = generate()
+  const rotated = generate()
   const enroll = (node: string, used = token) => tryEnroll(dc.catalog, newMachine(node), used, { ca })
   server.write({ 'web.token': token.text, ...declaring(server, { node_prefix: 'web-', uses: 1 }) })
   await server.start()
@@ -70,7 +71,8 @@ void t.test("a server's token or a damaged one cannot be declared", async t => {
 
 void t.test('a leader with old files does not bring back a join token that was removed', async t => {
   const dc = await openDatacenter(t)
-  const [current, outdated] = [dc.add(), dc.add()]
+  const current = dc.add()
+  const outdated = dc.add()
   const token = generate()
   for (const server of [current, outdated]) {
     server.write({ 'web.token': token.text, ...declaring(server) })

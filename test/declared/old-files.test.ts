@@ -76,7 +76,8 @@ t.test(
 )
 
 t.test('a snapshot carries the history into another cluster, and so does a key that was released', async t => {
-  const [{ dc: source, s1 }, dc] = [await threeServers(t, kv({ a: '1', b: '1' })), await openDatacenter(t)]
+  const { dc: source, s1 } = await threeServers(t, kv({ a: '1', b: '1' }))
+  const dc = await openDatacenter(t)
   await deploy(source, kv({ b: '1' }))
   for (const server of source.servers) server.stop()
   await deploy(source, kv({}))
@@ -128,7 +129,8 @@ for (const [first, ours, theirs] of [
 ] as const)
   t.test(`a conflict names the ${first}`, async t => {
     const dc = await openDatacenter(t)
-    const [s1] = [await dc.start(ours), await dc.start(theirs)]
+    const s1 = await dc.start(ours)
+    await dc.start(theirs)
     await dc.run(3000)
     t.match(s1.problems(), [new RegExp(`; the first difference is the ${first}$`)])
   })

@@ -68,7 +68,8 @@ t.test('a plan reports the same problems before a reload as the server does afte
     [behind('query', 'REVOKED'), behind('node', 'taken'), behind('service', 'cache'), behind('service', 'taken')],
     [['declared-unusable'], ['declared-rejected'], ['declared-rejected'], []],
   )
-  const [node, service] = ['node "taken" { policy = "read" }', 'service "cache" { policy = "read" }']
+  const node = 'node "taken" { policy = "read" }'
+  const service = 'service "cache" { policy = "read" }'
   t.strictSame(
     [node, service, node + service].map(rules => behind('service', 'cache', callerWith(rules))),
     [[], [], ['declared-rejected']],

@@ -44,7 +44,9 @@ function permissionsIn(catalog: Catalog): readonly string[] {
   return catalog.aclOrigins
     .all()
     .flatMap(({ kind, id, name }) => {
-      const [token, role, one] = [tokens.get(id), roles.get(id), policies.get(id)]
+      const token = tokens.get(id)
+      const role = roles.get(id)
+      const one = policies.get(id)
       if (one !== undefined) return [`${name}: ${one.rules}`, ...one.datacenters].join('@')
       if (role !== undefined) return [`role ${name}`, ...grantsOf(name, role)]
       if (kind === 'binding-rule') return `binds ${bindingRules.get(id)?.bindName}`
@@ -58,7 +60,8 @@ function permissionsIn(catalog: Catalog): readonly string[] {
 /** Two servers that have had each release in turn. */
 async function afterReleases(t: Test, ...releases: readonly Release[]) {
   const dc = await openDatacenter(t)
-  const [s1, s2] = [dc.add(), dc.add()]
+  const s1 = dc.add()
+  const s2 = dc.add()
   for (const server of dc.servers) await server.start()
   s1.declarations.setLeader(true)
   const states = []
@@ -70,7 +73,9 @@ async function afterReleases(t: Test, ...releases: readonly Release[]) {
   return { dc, s1, s2, states }
 }
 
-const [p, q, ban] = [policy('p'), policy('q'), policy('ban', rule('', 'deny'))]
+const p = policy('p')
+const q = policy('q')
+const ban = policy('ban', rule('', 'deny'))
 const token = (fields: object = {}): Release => ({ policies: [p, q], tokens: [{ name: 't', ...fields }] })
 const role = (fields: object): Release => ({ policies: [p], roles: [{ name: 'r', ...fields }] })
 const identity = (name = 'web') => ({ service_identities: [name] })

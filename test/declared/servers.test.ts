@@ -81,7 +81,9 @@ t.test('a server that has left no longer counts', async t => {
 
 t.test('while a server declares nothing or runs an earlier release, values change and nothing is deleted', async t => {
   const dc = await openDatacenter(t)
-  const [s1, s2, old] = [await dc.start(kv({ a: '1', gone: '1' })), await dc.start(), dc.add()]
+  const s1 = await dc.start(kv({ a: '1', gone: '1' }))
+  const s2 = await dc.start()
+  const old = dc.add()
   s2.declarations.setLeader(true)
   await old.join('0.2.0')
   s1.write(kv({ a: '2' }))
@@ -204,7 +206,8 @@ t.test('keys stay read-only if another server declares some just before they wou
     }
     return store
   })
-  const [s1, s2] = [await dc.start(kv({ a: '1' })), await dc.start()]
+  const s1 = await dc.start(kv({ a: '1' }))
+  const s2 = await dc.start()
   s1.declarations.setLeader(true)
   s1.write({ 'conf/kv.json': undefined })
   await dc.run(5000)
@@ -217,7 +220,8 @@ t.test('keys stay read-only if another server declares some just before they wou
 
 t.test('keys that only one server declared become ordinary ones when it removes them', async t => {
   const dc = await openDatacenter(t)
-  const [s1, s2] = [await dc.start(kv({ a: '1' })), await dc.start()]
+  const s1 = await dc.start(kv({ a: '1' }))
+  const s2 = await dc.start()
   s2.declarations.setLeader(true)
   s1.write({ 'conf/kv.json': undefined })
   await dc.run(11_000)
@@ -225,7 +229,8 @@ t.test('keys that only one server declared become ordinary ones when it removes 
 })
 
 t.test('objects that no server declares become ordinary ones, as after a restore into another cluster', async t => {
-  const [source, dc] = [await openDatacenter(t), await openDatacenter(t)]
+  const source = await openDatacenter(t)
+  const dc = await openDatacenter(t)
   await source.start(kv({ a: '1' }))
   ;(await dc.start()).declarations.setLeader(true)
   await dc.catalog.restore((await source.catalog.save()).entries)
@@ -266,7 +271,8 @@ t.test('a release that the store finds too large is written in several transacti
   })
   const values = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`k${i}`, 'v']))
   const files = kv({ ...values, large: 'x'.repeat(3000) })
-  const [other, server] = [dc.add(files), dc.add(files)]
+  const other = dc.add(files)
+  const server = dc.add(files)
   await Promise.all([other.start(), server.start()])
   await dc.run(31_000)
   t.equal(other.declarations.isPending, false)
@@ -287,7 +293,8 @@ t.test('through any rollout and restarts, a value never returns to an older rele
       fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 16 }), async steps => {
         const { dc } = await threeServers(t, filesOf(0))
         const down = new Set<number>()
-        let [release, served] = [0, 0]
+        let release = 0
+        let served = 0
         for (const { server: at, action, ms } of steps) {
           const server = dc.servers[at]
           if (action === 'release') release++

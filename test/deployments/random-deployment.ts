@@ -47,7 +47,8 @@ export class RandomFiles {
 
   /** Adds, edits, moves and removes entries, and moves all those of one file to another. */
   changed(entries: readonly Entry[]): readonly Entry[] {
-    const [from, to] = [this.pick(fileNames), this.pick(fileNames)]
+    const from = this.pick(fileNames)
+    const to = this.pick(fileNames)
     const remaining = entries.flatMap((entry): Entry | [] => {
       if (this.random() < 0.2) return []
       const file = entry.file === from ? to : this.random() < 0.25 ? this.pick(fileNames) : entry.file

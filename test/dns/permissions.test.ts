@@ -45,7 +45,8 @@ t.test('cached DNS answers are invalidated whenever the ACL token used for DNS c
 })
 
 const entries = [{ node: 'n1.rack', address: '10.0.0.1', service: { name: 'web', address: '10.0.0.2' } }]
-const [readsNode, readsService] = ['node:read:n1.rack', 'service:read:web']
+const readsNode = 'node:read:n1.rack'
+const readsService = 'service:read:web'
 
 t.test('no DNS answer, cached or not, reveals a node or a service that the token can no longer read', async t => {
   const { access, token } = setup()
@@ -96,10 +97,8 @@ t.test(
   "a prepared query returns the instances whose node and service its token, or else the caller's, can read",
   async t => {
     const instances = (await openCatalog(t, entries)).health.instances('web')
-    const [both, permissions] = [
-      `${readsNode} ${readsService}`,
-      { of: (token: string) => callerAllowed(...token.split(' ')) },
-    ]
+    const both = `${readsNode} ${readsService}`
+    const permissions = { of: (token: string) => callerAllowed(...token.split(' ')) }
     const isVisible = (token: string, caller: string): boolean =>
       instances.some(one => queryResultFilter(permissions, () => caller)({ token }, one))
     t.strictSame([isVisible('', both), isVisible(both, readsNode)], [true, true])

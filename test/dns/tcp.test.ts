@@ -56,7 +56,9 @@ void t.test('the DNS server closes an idle TCP connection', async t => {
 
 void t.test('a DNS TCP connection above the connection limit closes the oldest connection', async t => {
   const { open } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
-  const [first, second, third] = [await open(), await open(), await open()]
+  const first = await open()
+  const second = await open()
+  const third = await open()
   await until('the oldest connection is closed', () => first.closed)
   for (const client of [second, third]) client.socket.write(query)
   await until('the other connections get answers', () => second.bytes > 0 && third.bytes > 0)
@@ -84,13 +86,16 @@ void t.test('the DNS server stops reading queries from a TCP client that does no
 void t.test('a DNS TCP connection with many queries does not starve other connections', async t => {
   const perTurn = 5
   const { open, counts } = await listen(t, { connections: 10, idle: 60_000, pending: 4, perTurn })
-  const [greedy, modest] = [await open(), await open()]
+  const greedy = await open()
+  const modest = await open()
   const total = 300
   // These answers are too short to cause backpressure.
   greedy.socket.write(
     Buffer.concat(Array.from({ length: total }, () => framed(encodeQuestion({ name: 'n1.node.consul' })))),
   )
-  let [most, before, modestAt] = [0, counts.queries, 0]
+  let most = 0
+  let before = counts.queries
+  let modestAt = 0
   while (counts.queries < total + 1) {
     if (counts.queries > 0 && modestAt === 0) {
       modestAt = counts.queries

@@ -119,7 +119,8 @@ export class Deployment {
 
   /** Takes effect at the agent's next start. */
   setBootId(name: string, bootId: string): void {
-    const [agent, host] = [this.agent(name), this.host(name)]
+    const agent = this.agent(name)
+    const host = this.host(name)
     const file = path.join(agent.conf, '..', 'boot-id')
     fs.writeFileSync(file, `${bootId}\n`)
     const script = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'

@@ -122,7 +122,8 @@ export class Observers {
   #write(counter: Counter, through: readonly string[], request: (count: number) => readonly [string, unknown]): void {
     const acknowledged: { count: number; at: number }[] = []
     this.#acknowledged.set(counter, acknowledged)
-    let [count, failures] = [0, 0]
+    let count = 0
+    let failures = 0
     this.#application.loop(async () => {
       const name = through[failures % through.length] ?? ''
       await this.#deployment.request(name, 'PUT', ...request(++count), 1000).then(

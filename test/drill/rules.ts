@@ -91,7 +91,9 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
     const required = expected.staying.filter(
       name => (start > leaveBy || !expected.readdressed.includes(name)) && !awaitsChecks(name, sample, round, slack),
     )
-    const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, required), end < endedAt]
+    const lag = lagOf(sample, upSince)
+    const missingNodes = missing(sample, required)
+    const isDuring = end < endedAt
     if (missingNodes.length > 0) report('R1', `lacks ${missingNodes.join()}`)
     if (sample.mismatch !== undefined && !mayMismatch(sample, round)) report('R1', sample.mismatch)
     const dead = expected.leaving.filter(name => nodes?.includes(name))

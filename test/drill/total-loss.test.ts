@@ -50,7 +50,8 @@ void t.test('a total loss and a restore cost no lookup of a healthy service, and
     /** Waits until every watcher of an agent has a value that was written after the agent reconnected. */
     const follows = async (agent: string): Promise<void> => {
       await until(`${agent} has reconnected`, () => deployment.request(agent, 'GET', '/v1/catalog/nodes?consistent'))
-      const [since, written] = [performance.now(), observers.acknowledgedSince('key', 0)]
+      const since = performance.now()
+      const written = observers.acknowledgedSince('key', 0)
       await until('the counters have changed', () => observers.acknowledgedSince('key', 0) > written + 1)
       const isCurrent = (source: string): boolean => {
         const { start = 0, behind } = latest(agent, source) ?? {}

@@ -21,7 +21,9 @@ interface Compose {
 
 t.test('with the Compose example in the docs, HAProxy routes requests only to healthy, running containers', async t => {
   const { labels, ports } = (defaultLoadersSync['.yaml']('compose.yaml', example('yaml')) as Compose).services.web
-  const [engine, programs, address] = [await startEngine(t), temporaryDirectory(t), `${await loopbackAddress()}:8080`]
+  const engine = await startEngine(t)
+  const programs = temporaryDirectory(t)
+  const address = `${await loopbackAddress()}:8080`
   // A stub for `docker compose kill -s SIGNAL haproxy`.
   fs.writeFileSync(path.join(programs, 'docker'), '#!/bin/sh\nkill -s "$4" "$(cat haproxy.pid)"\n', { mode: 0o755 })
   const agent = await startAgent(t, {

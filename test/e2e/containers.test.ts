@@ -6,10 +6,12 @@ import { startEngine } from '../support/scripted-engine.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
 
-const [root, sourceToken] = ['10000000-0000-4000-8000-000000000001', '10000000-0000-4000-8000-000000000002']
+const root = '10000000-0000-4000-8000-000000000001'
+const sourceToken = '10000000-0000-4000-8000-000000000002'
 
 t.test('a Docker container appears in DNS only if the ACL token in sources.docker.token may register it', async t => {
-  const [engine, web] = [await startEngine(t), await startWebServer(t)]
+  const engine = await startEngine(t)
+  const web = await startWebServer(t)
   const labels = { 'muster.name': 'web', 'muster.check.http': '/', 'muster.check.interval': '1s' }
   engine.start('web-1', { labels, ports: { '80/tcp': [web.port] }, health: 'healthy' })
   engine.start('db-1', { labels: { 'muster.name': 'db' } })

@@ -59,7 +59,8 @@ t.test('the documented examples of named ports, priority and HTTP check "expect"
 })
 
 t.test('tags_from_checks moves primary.db.service.consul to the new primary after a failover', async t => {
-  const [first, second] = [await startWebServer(t), await startWebServer(t)]
+  const first = await startWebServer(t)
+  const second = await startWebServer(t)
   second.status = 503
   const file = (n: number, port: number): string =>
     example('db.json5')

@@ -112,7 +112,8 @@ for (const engine of ['lmdb', 'etcd'] as const)
   })
 
 void t.test('muster import tolerates a management token that already exists, and a duplicate ACL rule', async t => {
-  const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
+  const target = await startAgent(t, { conf: withAccess(ownToken) })
+  const Rules = 'operator = "write"\noperator = "read"'
   const management = {
     AccessorID: consulToken,
     SecretID: ownToken,

@@ -70,7 +70,8 @@ class Observer {
   async #run(): Promise<void> {
     for (; !this.#isStopped; await sleep(200))
       for (const [name, resolver] of this.#resolvers) {
-        const [expected, found] = [[...this.expected], await this.#lookUp(resolver)]
+        const expected = [...this.expected]
+        const found = await this.#lookUp(resolver)
         const missing = expected.filter(node => this.expected.has(node) && !found.includes(node))
         if (missing.length > 0) this.gaps.push(`${new Date().toISOString()} ${name} lacks ${missing.join()}`)
       }

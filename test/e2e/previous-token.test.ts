@@ -6,7 +6,8 @@ import { startAgent } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-const [previous, current] = ['11111111-2222-4333-8444-555555555555', '11111111-2222-4333-8444-666666666666']
+const previous = '11111111-2222-4333-8444-555555555555'
+const current = '11111111-2222-4333-8444-666666666666'
 const aclWith = (secret: string) => ({
   acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: secret } },
 })

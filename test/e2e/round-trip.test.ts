@@ -94,7 +94,8 @@ async function catalogTrips({ call }: Api): Promise<readonly Trip[]> {
     Check: { Name: 'up', ServiceID: 'db', Status: 'passing', Definition },
   })
   await call('PUT kv/key?flags=7', 'value')
-  const [ofNode, service] = [['catalog/node/far', 'Node'] as const, ['catalog/node/far', 'Services', 'db'] as const]
+  const ofNode = ['catalog/node/far', 'Node'] as const
+  const service = ['catalog/node/far', 'Services', 'db'] as const
   const onNode = { Node: 'far', SkipNodeUpdate: true }
   return [
     [ofNode, 'PUT catalog/register'],

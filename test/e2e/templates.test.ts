@@ -7,7 +7,9 @@ import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
 const uuid = (digit: number): string => `00000000-0000-4000-8000-00000000010${digit}`
-const [root, reader, operator] = [uuid(1), uuid(2), uuid(3)]
+const root = uuid(1)
+const reader = uuid(2)
+const operator = uuid(3)
 
 const agent = await startAgent(t, {
   flags: ['-auto-reload-config=false'],
@@ -229,7 +231,8 @@ t.test("muster template reloads and exits on the signals set in consul-template'
 
 t.test('after a restart, the agent renders a template from a saved copy if its source file is gone', async t => {
   const own = await startAgent(t)
-  const [source, destination] = [file('lost.ctmpl'), file('lost')]
+  const source = file('lost.ctmpl')
+  const destination = file('lost')
   fs.writeFileSync(source, '{{keyOrDefault "a" "none"}}')
   writeConf(path.join(own.conf, 'lost.json'), { templates: [{ source, destination }] })
   await holds('lost', 'none')

@@ -182,7 +182,8 @@ t.test('the output names the agents that are behind, and why', async t => {
 
 t.test('the wait outlasts a restart, shows progress on a terminal, and explains a timeout', async t => {
   const { clock, status, deploy } = await deployedFleet(t)
-  const [ok, failing] = [await status(undefined, gate), await status(undefined, { nodes: ['x'] })]
+  const ok = await status(undefined, gate)
+  const failing = await status(undefined, { nodes: ['x'] })
   const down = new MusterError('CLI_UNREACHABLE', 'down')
   const wait = async (results: (FleetStatus | Error)[], width?: number): Promise<string> => {
     let log = ''

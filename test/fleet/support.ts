@@ -20,7 +20,8 @@ export const idOf = (name: string): string =>
 
 /** Three healthy servers. Reports arrive at s1 unless another server is named. */
 export async function newFleet(t: Test) {
-  const [store, clock] = [openMemoryStore(), new FakeClock()]
+  const store = openMemoryStore()
+  const clock = new FakeClock()
   const catalog = await Catalog.open({ store, clock })
   t.teardown(() => store.close())
   const responses = new Map<string, ServerReports | undefined>()

@@ -189,7 +189,8 @@ void t.test('consul_version 1.21 reports that the ACL system is not bootstrapped
 })
 
 void t.test('the agent reports the Consul version that consul_version selects', async t => {
-  const [old, current] = [await serve(t), await serve(t, { consulVersion: '1.21' })]
+  const old = await serve(t)
+  const current = await serve(t, { consulVersion: '1.21' })
   for (const { membership } of [old, current]) {
     membership.operator = new FakeOperator()
     membership.list = membership.list.map(member => ({ ...member, tags: { build: '1.10.0:0.2.0' } }))
@@ -220,10 +221,8 @@ void t.test('the agent reports the Consul version that consul_version selects', 
 
 void t.test('a request is served with the consul_version of the agent that first receives it', async t => {
   const upstream = await server(t)
-  const [old, current] = [
-    await client(t, [upstream.address]),
-    await client(t, [upstream.address], { consulVersion: '1.21' }),
-  ]
+  const old = await client(t, [upstream.address])
+  const current = await client(t, [upstream.address], { consulVersion: '1.21' })
   const headers = { 'muster-consul-version': '1.21' }
   const statuses = () =>
     Promise.all([upstream, old, current].map(async ({ put }) => (await put('/v1/txn', reads(100), { headers })).status))

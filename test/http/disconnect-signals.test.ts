@@ -16,7 +16,8 @@ void t.test('in-process requests share one listener on the closing signal, which
 })
 
 void t.test('a released in-process request is retained by neither its caller nor the server', async t => {
-  const [closing, caller] = [new AbortController(), new AbortController()]
+  const closing = new AbortController()
+  const caller = new AbortController()
   const { abortSignal, release } = new DisconnectSignals(closing.signal, systemClock).inProcess(caller.signal)
   release()
   caller.abort()

@@ -45,7 +45,8 @@ void t.test('a service whose only node has left has zero healthy instances for a
       .find(({ name }) => name === 'catalog.service_healthy_instances')
       ?.series.map(({ labels, value }) => `${labels.service_name} ${value}`)
       .sort()
-  const [a, b] = [agentInfo('a', '1'), agentInfo('b', '2')]
+  const a = agentInfo('a', '1')
+  const b = agentInfo('b', '2')
   const add = ({ name }: typeof a, Service: string) =>
     put('/v1/catalog/register', { Node: name, SkipNodeUpdate: true, Service: { Service } })
   for (const node of [a, b]) await catalog.execute(memberAlive(heartbeatOf(node)))

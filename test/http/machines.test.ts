@@ -16,7 +16,8 @@ import { commandLine } from '../support/command-line.js'
 import { master, serveAcl } from './acl/served.js'
 import { settingsWith } from './support/settings.js'
 
-const [client, server] = [agentInfo('c1', '1'), serverInfo('s2', '2')]
+const client = agentInfo('c1', '1')
+const server = serverInfo('s2', '2')
 const stops = {
   failed: membersFailed([client.id], hours(1)),
   restarting: memberRestarting(client.id, { reason: 'restarting', since: 0, until: 1, leaves: false }),
@@ -40,10 +41,8 @@ async function remove(t: Test, info: AgentInfo, { hasToken, hasAcls = true, engi
 }
 
 void t.test('a running machine is removed only if it cannot return, and never the server itself', async t => {
-  const [removed, rejected] = [
-    [200, false],
-    [409, true],
-  ]
+  const removed = [200, false]
+  const rejected = [409, true]
   t.strictSame(await remove(t, client, {}), rejected)
   t.strictSame(await remove(t, client, { hasToken: true }), removed)
   t.strictSame(await remove(t, client, { hasToken: true, hasAcls: false }), rejected)

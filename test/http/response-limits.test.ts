@@ -114,7 +114,9 @@ for (const role of ['a server', 'a client agent'])
 
 void t.test('/v1/agent/stream memory is limited per stream and per agent, and is freed on close', async t => {
   const memory = new StreamMemory()
-  const [first, second, third] = [memory.open(), memory.open(), memory.open()]
+  const first = memory.open()
+  const second = memory.open()
+  const third = memory.open()
   for (const share of [first, first, second]) share.reserve(0, 64 * mebibyte)
   t.throws(() => {
     first.reserve(1, mebibyte)

@@ -56,7 +56,9 @@ void t.test('snapshot saves run one at a time, and a queued save is skipped if i
   const served = await serve(t)
   await served.put('/v1/kv/a', 'one')
   const save = served.catalog.save.bind(served.catalog)
-  let [now, most, made] = [0, 0, 0]
+  let now = 0
+  let most = 0
+  let made = 0
   const release: (() => void)[] = []
   served.catalog.save = async options => {
     most = Math.max(most, ++now)

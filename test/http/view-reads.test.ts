@@ -67,7 +67,8 @@ void t.test("a client agent's responses from its cached views are byte for byte 
   // A request is forwarded if its view takes over 2 s to load. The slow clock makes that 40 s, for busy machines.
   const c1 = await client(t, [s1.address], { clock: scaledClock(1 / 20) })
   const compare = async (path: string): Promise<void> => {
-    const [here, there] = [await c1.get(path), await s1.get(path)]
+    const here = await c1.get(path)
+    const there = await s1.get(path)
     t.equal(here.body, there.body, path)
     t.equal(here.status, there.status, path)
     t.equal(here.headers['x-consul-index'], there.headers['x-consul-index'], `index of ${path}`)
@@ -81,7 +82,8 @@ void t.test("a client agent's responses from its cached views are byte for byte 
     const { index } = s1.catalog.nodes.topics.all()
     for (const path of served.filter(one => !one.includes('n9') && !one.includes('nobody') && !one.includes('n1')))
       await until(`${path} has caught up`, async () => {
-        const [here, there] = [await c1.get(plus(path, 'cached')), await s1.get(path)]
+        const here = await c1.get(plus(path, 'cached'))
+        const there = await s1.get(path)
         return here.headers['x-consul-index'] === there.headers['x-consul-index']
       })
     t.ok(index > 1)

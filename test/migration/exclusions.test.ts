@@ -22,7 +22,8 @@ async function lock({ put }: Served, key: string): Promise<() => Promise<unknown
 }
 
 async function open(t: Test) {
-  const [consul, muster] = [await startFakeConsul(t), await serve(t)]
+  const consul = await startFakeConsul(t)
+  const muster = await serve(t)
   for (const name of ['s1', 's2']) await addMachine(muster, name, true)
   for (const key of ['pg/config', 'pg/old', 'pgx', 'app/flag']) await consul.put(`/v1/kv/${key}`, 'theirs')
   const leader = await lead(t, consul, muster, { export: false })

@@ -111,7 +111,8 @@ void t.test(
 void t.test('copies follow their machines, do not come back through the mirror, and are not written again', async t => {
   const clusters = await open(t)
   const { consul, muster } = clusters
-  const [id] = [await addMachine(muster, 'n1'), await addMachine(muster, 'here')]
+  const id = await addMachine(muster, 'n1')
+  await addMachine(muster, 'here')
   await lead(t, consul, muster)
   await waitFor(consul, 'here,n1')
   await update(muster, 'n1', check('critical'))
@@ -192,7 +193,8 @@ void t.test(
   'a machine goes back to Consul, whether its muster agent has left or failed, and in either order',
   async t => {
     const { consul, muster } = await open(t)
-    const [killed, late] = [await addMachine(muster, 'killed'), await addMachine(muster, 'late')]
+    const killed = await addMachine(muster, 'killed')
+    const late = await addMachine(muster, 'late')
     await lead(t, consul, muster)
     await waitFor(consul, 'killed,late')
     await muster.catalog.execute(membersFailed([killed], hours(72)))
@@ -210,7 +212,8 @@ void t.test('a copy that a Consul agent takes over between a read and a write is
   for (const change of ['leave', 'check'] as const) {
     const clusters = await open(t)
     const { consul, muster } = clusters
-    const [id] = [await addMachine(muster, 'n1'), await addMachine(muster, 'here')]
+    const id = await addMachine(muster, 'n1')
+    await addMachine(muster, 'here')
     await lead(t, consul, muster)
     await waitFor(consul, 'here,n1')
     consul.reject = (_, body) => {
@@ -256,7 +259,8 @@ void t.test(
   async t => {
     const clusters = await open(t)
     const { consul, muster } = clusters
-    const [id] = [await addMachine(muster, 'pruned'), await addMachine(muster, 'here')]
+    const id = await addMachine(muster, 'pruned')
+    await addMachine(muster, 'here')
     const { skip } = await lead(t, consul, muster)
     await waitFor(consul, 'here,pruned')
     await muster.catalog.execute(memberLeft(id, undefined))
@@ -271,7 +275,8 @@ void t.test(
 
 void t.test('a denied change does not hold up the others, and is a problem and a lag', async t => {
   const served = await serveAcl(t)
-  const [consul, { ok }] = [await startFakeConsul(t, served), served]
+  const consul = await startFakeConsul(t, served)
+  const { ok } = served
   const rules =
     'node_prefix "" { policy = "write" } node "denied" { policy = "read" } service "web" { policy = "write" }'
   await ok('PUT', '/v1/acl/policy', { Name: 'mirror', Rules: rules })
@@ -294,7 +299,8 @@ void t.test('a denied change does not hold up the others, and is a problem and a
 
 void t.test('what needs a token here is not exported to a Consul that serves it to anyone, unless allowed', async t => {
   const acl = { ...settingsWith({}).acl, enabled: true, defaultPolicy: 'deny' } as const
-  const [consul, muster] = [await startFakeConsul(t), await serveAcl(t, { acl })]
+  const consul = await startFakeConsul(t)
+  const muster = await serveAcl(t, { acl })
   const rules = 'node_prefix "" { policy = "read" } node "vault" { policy = "deny" } service "web" { policy = "read" }'
   await muster.ok('PUT', '/v1/acl/policy', { Name: 'anyone', Rules: rules })
   await muster.ok('PUT', `/v1/acl/token/${anonymousAccessor}`, { Policies: [{ Name: 'anyone' }] })

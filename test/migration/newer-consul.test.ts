@@ -6,7 +6,8 @@ import { jwtConfig } from '../acl/store/requests.js'
 import { lead, startFakeConsul, waitFor } from './two-clusters.js'
 
 void t.test('an import omits the fields that Consul added in 1.22 and 2.1, and reads keys with odd names', async t => {
-  const [served, muster] = [await serveAcl(t), await serveAcl(t)]
+  const served = await serveAcl(t)
+  const muster = await serveAcl(t)
   const consul = await startFakeConsul(t, served)
   const token = await served.ok('PUT', '/v1/acl/token', { Description: 'named' })
   const method = await served.ok('PUT', '/v1/acl/auth-method', { Name: 'ci', Type: 'jwt', Config: jwtConfig })
@@ -34,7 +35,8 @@ void t.test('an import omits the fields that Consul added in 1.22 and 2.1, and r
 })
 
 void t.test('a service that muster rejects does not hold up the mirror of other services', async t => {
-  const [consul, muster] = [await startFakeConsul(t), await serve(t)]
+  const consul = await startFakeConsul(t)
+  const muster = await serve(t)
   const Ports = [
     { Name: 'http', Port: 80, Default: true },
     { Name: 'HTTP', Port: 81 },

@@ -20,7 +20,8 @@ import { addMachine, clusterId, lead, passing, waitFor } from './two-clusters.js
 
 /** A machine `n1` that has moved to muster. */
 async function open(t: Test) {
-  const [consul, muster] = [await RecentConsul.start(t), await serve(t)]
+  const consul = await RecentConsul.start(t)
+  const muster = await serve(t)
   const id = await addMachine(muster, 'n1')
   const update = (more: object) => muster.put('/v1/catalog/register', { Node: 'n1', SkipNodeUpdate: true, ...more })
   const exported = () => consul.nodes.get('n1')?.Checks.find(({ CheckID }) => CheckID === 'up')
@@ -208,7 +209,8 @@ void t.test('the lag of each direction is the age of its oldest change, and beco
   consul.setNode({ Node: 'gone', Address: '10.0.0.2' })
   const leader = await lead(t, consul, muster)
   await isCurrent(leader)
-  const [stall, before] = [deferred(), consul.count('txn')]
+  const stall = deferred()
+  const before = consul.count('txn')
   consul.beforeResponse = request => (request === 'txn' ? stall.promise : undefined)
   consul.deleteNode('gone')
   await setStatus('critical')

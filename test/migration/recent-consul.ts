@@ -109,13 +109,15 @@ export class RecentConsul {
   async #respond(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const target = request.url?.slice('/v1/'.length) ?? ''
     const [path = '', search] = target.split('?')
-    const [query, body] = [new URLSearchParams(search), await text(request)]
+    const query = new URLSearchParams(search)
+    const body = await text(request)
     this.requests.push(target)
     const index = () =>
       path === 'kv/' ? this.keyIndex : path === 'catalog/services' ? this.#registrationIndex : this.#index
     const run = () =>
       [index(), path === 'txn' ? this.#transact(JSON.parse(body) as Fields[]) : this.#read(path, query)] as const
-    const [restores, timeout] = [this.#restores, new AbortController()]
+    const restores = this.#restores
+    const timeout = new AbortController()
     if (this.honorsWait)
       setTimeout(
         () => {
@@ -130,14 +132,12 @@ export class RecentConsul {
       result = run()
     }
     const [responseIndex, [status, value]] = result
-    const [headers, json] = [
-      {
-        'x-consul-index': responseIndex,
-        'x-consul-knownleader': String(this.hasLeader || path === 'status/leader'),
-        'content-encoding': 'gzip',
-      },
-      JSON.stringify(value ?? ''),
-    ]
+    const headers = {
+      'x-consul-index': responseIndex,
+      'x-consul-knownleader': String(this.hasLeader || path === 'status/leader'),
+      'content-encoding': 'gzip',
+    }
+    const json = JSON.stringify(value ?? '')
     const replaced = request.headers['accept-encoding'] === 'gzip' ? await this.beforeResponse(target) : 406
     response.writeHead(typeof replaced === 'number' ? replaced : status, headers).end(gzipSync(json))
   }

@@ -85,7 +85,8 @@ export async function lead(
   const callers = enabled
     ? new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy, now: Date.now })
     : undefined
-  const [log, metrics] = [new RecordingLog(), new RecordingMetrics()]
+  const log = new RecordingLog()
+  const metrics = new RecordingMetrics()
   const list = new ProblemList(metrics)
   const tokens = { default: '' }
   const task = new MirrorTask({

@@ -63,7 +63,8 @@ export class LockCandidate {
   }
 
   #start(failures: number): void {
-    const [log, startedAt] = [fs.openSync(this.#path('lock.log'), 'a'), performance.now()]
+    const log = fs.openSync(this.#path('lock.log'), 'a')
+    const startedAt = performance.now()
     this.#child = spawn(...this.#agent.host.command('muster', ['lock', lockPrefix, 'exec sh "$PWD/job.sh"']), {
       stdio: ['ignore', log, log],
       env: { ...process.env, MUSTER_HTTP_TOKEN: this.#token, NODE_OPTIONS: '' },

@@ -24,7 +24,8 @@ export function serviceFile(fleet: Fleet, { declared }: MachineState, file: stri
 
 /** Writes a file as the model has it, or deletes it if it has no service. */
 export function deployFile({ fleet, after }: Context, host: string, file: string): Promise<string> {
-  const [machine, state] = [fleet.machine(host), stateOf(after, host)]
+  const machine = fleet.machine(host)
+  const state = stateOf(after, host)
   if (!filesOf(state).has(file)) return machine.sh(`rm ${serviceDirectory(state)}/${file}`)
   return machine.write(`${serviceDirectory(state)}/${file}`, serviceFile(fleet, state, file))
 }

@@ -97,7 +97,9 @@ class Run {
   }
 
   async #settle(): Promise<void> {
-    const [fleet, { model }, steps] = [this.#fleet, this.#fleet, this.#unsettled]
+    const fleet = this.#fleet
+    const { model } = this.#fleet
+    const steps = this.#unsettled
     if (steps.length === 0) return
     await reach(() => agentDifferences(fleet, model))
     await reach(() => voterDifferences(fleet, model))

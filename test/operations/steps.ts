@@ -63,7 +63,8 @@ export function drawSteps(seed: number, count: number): string[] {
   // Each seed favors some operations, so that rare ones also meet each other.
   const weighted = operations.flatMap(one => Array<Operation>(one.weight * (random() < 0.25 ? 3 : 1)).fill(one))
   const lines: string[] = []
-  let [model, host] = [modelAfter(setup), '']
+  let model = modelAfter(setup)
+  let host = ''
   while (lines.length < count) {
     const operation = pick(weighted)
     const choices = operation?.choices(model) ?? []

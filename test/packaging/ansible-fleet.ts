@@ -2,7 +2,9 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import type { Test } from 'tap'
 import { bootMachines, type FleetMachine } from './machine.js'
 
-export const [management, key, password] = [randomUUID(), randomBytes(32).toString('base64'), randomUUID()]
+export const management = randomUUID()
+export const key = randomBytes(32).toString('base64')
+export const password = randomUUID()
 const common = {
   retry_join: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
   retry_interval: '1s',

@@ -47,7 +47,8 @@ t.test('the Ansible role upgrades a cluster installed by the role and package of
   })
 
   await t.test('the Ansible role enables ACLs on an existing cluster in two runs', async t => {
-    const [vars, allow] = [{ ...withAcls, muster_files: { web } }, { acl: { default_policy: 'allow' } }]
+    const vars = { ...withAcls, muster_files: { web } }
+    const allow = { acl: { default_policy: 'allow' } }
     await mustPlay({ vars, servers: allow, clients: allow })
     t.equal(await client.get('muster kv get color'), 'red')
     await mustPlay({ vars })
@@ -59,7 +60,8 @@ t.test('the Ansible role upgrades a cluster installed by the role and package of
 t.test('the Ansible role takes over a cluster with ACLs from the role and package of 0.3.0', async t => {
   const vars = { ...withAcls, muster_files: { web } }
   const { machines, s1, client, play, mustPlay, outdatePackages } = await installedBy(t, '1f02a4f7', vars)
-  const [before, clientTokens] = [await Promise.all(machines.map(tokensOf)), await tokensOf(client)]
+  const before = await Promise.all(machines.map(tokensOf))
+  const clientTokens = await tokensOf(client)
   const withoutKey = { clients: { encrypt: undefined }, flags: '--limit Client.example' }
 
   await t.test('with the previous package, it changes nothing, and reports why there is no join token', async t => {

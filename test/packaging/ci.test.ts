@@ -49,7 +49,9 @@ interface Workspace {
 
 /** Creates a workspace whose release has the layout of `npm run package`, and runs this build. */
 function createWorkspace(t: Test, platform = `linux-${process.arch}`): Workspace {
-  const [folder, copy, server] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
+  const folder = temporaryDirectory(t)
+  const copy = temporaryDirectory(t)
+  const server = temporaryDirectory(t)
   for (const file of ['package.json', 'packaging/ci/muster.sh']) fs.cpSync(file, path.join(copy, file))
   const release = path.join(server, `owner/muster/releases/download/v${version}`)
   fs.mkdirSync(release, { recursive: true })

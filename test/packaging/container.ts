@@ -42,7 +42,8 @@ async function must(program: string, ...args: readonly string[]): Promise<void> 
 }
 
 export async function unpackImage(t: Test, file: string): Promise<Image> {
-  const [image, root] = [temporaryDirectory(t), temporaryDirectory(t)]
+  const image = temporaryDirectory(t)
+  const root = temporaryDirectory(t)
   await must('tar', '-xzf', file, '-C', image)
   const read = (name: string): unknown => JSON.parse(fs.readFileSync(path.join(image, name), 'utf8'))
   const [manifest] = read('manifest.json') as [{ Config: string; Layers: readonly string[] }]

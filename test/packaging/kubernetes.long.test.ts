@@ -31,7 +31,8 @@ function podOf({ metadata: { namespace }, spec: { template, volumeClaimTemplates
 
 /** Starts an API server. `kubectl` and `createSecrets` return their output, and reject if they fail or warn. */
 async function startApi(t: Test) {
-  const [api, bin] = [await startKubeApiServer(t), temporaryDirectory(t)]
+  const api = await startKubeApiServer(t)
+  const bin = temporaryDirectory(t)
   fs.symlinkSync(path.join(image.root, 'usr/bin/muster'), path.join(bin, 'muster'))
   const attempt = (program: string, args: readonly string[], input = '') =>
     run(program, [...api.kubectlFlags, ...args], { input, env: { PATH: `${bin}:${process.env.PATH}` } })
@@ -74,7 +75,8 @@ async function startPods(t: Test, api: KubeApiServer, first: Image) {
       fs.writeFileSync(path.join(root, 'etc/hosts'), hosts.join(''))
       fs.writeFileSync(path.join(root, 'etc/host.conf'), 'multi on\n')
     }
-    const [host, data] = [network.hosts[names.indexOf(name)], volumes[names.indexOf(name)]]
+    const host = network.hosts[names.indexOf(name)]
+    const data = volumes[names.indexOf(name)]
     if (host === undefined || data === undefined) throw new Error(`no host for ${name}`)
     const controller = name === client ? 'daemonsets/muster-agent' : 'statefulsets/muster-server'
     pods.set(name, await startPod(t, api, { controller, name, host, data, image: from }))
@@ -203,7 +205,8 @@ t.test('the Kubernetes manifest installs three servers and a client agent with A
   })
 
   await t.test('a client agent pod gets neither the encryption key nor a management token', async t => {
-    const [ofClient, ofServer] = [await filesOf(pod(client)), await filesOf(pod(servers[0]))]
+    const ofClient = await filesOf(pod(client))
+    const ofServer = await filesOf(pod(servers[0]))
     for (const value of [key, management])
       t.strictSame([ofClient.includes(value), ofServer.includes(value)], [false, true])
     const token = filesTokenOf(pods)
@@ -255,7 +258,8 @@ t.test('the Kubernetes manifest installs three servers and a client agent with A
 t.test('an upgrade from the Kubernetes manifest of 0.2.0 enables ACLs without an outage', async t => {
   const { api, kubectl, createSecrets } = await startApi(t)
   const newKey = async () => (await run(path.join(image.root, 'usr/bin/muster'), ['keygen'])).out.trim()
-  const [key, nextKey] = [await newKey(), await newKey()]
+  const key = await newKey()
+  const nextKey = await newKey()
   await kubectl('apply --filename=-', await fileOf('b2e9330c', manifest))
   await kubectl(`create secret generic muster-key --from-literal=key.json5={encrypt:'${key}'}`)
   await kubectl(`patch configmap muster --patch=${declareService}`)

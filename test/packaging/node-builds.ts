@@ -25,7 +25,8 @@ export const otherArchitecture = process.arch === 'arm64' ? 'x64' : 'arm64'
 
 /** The smallest ELF file that names libraries: header, one loaded and one dynamic segment, then the strings. */
 function elf(machine: number, libraries: readonly string[], text: string): Buffer {
-  const [dynamic, size] = [176, (libraries.length + 1) * 16]
+  const dynamic = 176
+  const size = (libraries.length + 1) * 16
   const head = Buffer.alloc(dynamic + size)
   head.write('\x7fELF\x02\x01', 'latin1')
   const fields = [
@@ -50,7 +51,9 @@ function elf(machine: number, libraries: readonly string[], text: string): Buffe
 
 /** The smallest PE file that imports libraries: headers, one section at address 0x1000, the imports, their names. */
 function pe(machine: number, libraries: readonly string[], text: string): Buffer {
-  const [header, section, imports] = [64, 328, 368]
+  const header = 64
+  const section = 328
+  const imports = 368
   const head = Buffer.alloc(imports + (libraries.length + 1) * 20)
   head.write('MZ')
   head.write('PE', header)

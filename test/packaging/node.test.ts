@@ -82,7 +82,8 @@ void t.test('packaging warns about a Node.js version from the day after its end 
     ['27.0.0', '2030-04-30'],
     ['28.0.0', '2031-04-30'],
   ] as const) {
-    const [node, evening] = [{ version, executable: '/opt/node' }, Date.parse(`${lastDay}T23:59:59Z`)]
+    const node = { version, executable: '/opt/node' }
+    const evening = Date.parse(`${lastDay}T23:59:59Z`)
     t.equal(endOfLifeWarning(node, new Date(evening)), undefined, version)
     t.match(endOfLifeWarning(node, new Date(evening + 1000)), `Node.js ${version}, whose support ended on ${lastDay}`)
   }

@@ -54,7 +54,8 @@ async function copyOfTree(t: Test): Promise<string> {
 }
 
 t.test('the tarball from npm pack installs a runnable muster with the dependency versions of the lockfile', async t => {
-  const [clone, elsewhere] = [await copyOfTree(t), temporaryDirectory(t)]
+  const clone = await copyOfTree(t)
+  const elsewhere = temporaryDirectory(t)
   // Reuse our build tools. Without them, the build would run npm ci.
   fs.symlinkSync(path.resolve('node_modules'), path.join(clone, 'node_modules'))
 
@@ -68,7 +69,8 @@ t.test('the tarball from npm pack installs a runnable muster with the dependency
 
   fs.writeFileSync(path.join(elsewhere, 'package.json'), '{"private":true}')
   await npm(elsewhere, 'install', '--no-audit', '--no-fund', path.join(clone, packed.filename))
-  const [tested, installed] = [locked('package-lock.json'), locked(path.join(elsewhere, 'package-lock.json'))]
+  const tested = locked('package-lock.json')
+  const installed = locked(path.join(elsewhere, 'package-lock.json'))
   t.ok(tested.size > 50)
   t.strictSame([...installed.keys()].sort(), [...tested.keys()].sort())
   for (const [name, versions] of tested) {

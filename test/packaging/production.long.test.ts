@@ -43,7 +43,8 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await onAll('systemctl start ssh')
 
   const secretOf = (key: string) => admin(`sed -n 's/^ *${key}: "\\(.*\\)",/\\1/p' ${initFile}`)
-  const [token, key] = [await secretOf('initial_management'), await secretOf('encrypt')]
+  const token = await secretOf('initial_management')
+  const key = await secretOf('encrypt')
   const isHealthy = async (after: string, others = [later]): Promise<void> => {
     await untilHealthy([...fleet, ...others], token, after)
     t.equal(await takeFailures(client), '', `no lookup or request failed during ${after}`)

@@ -69,7 +69,8 @@ t.test('the packaged muster launcher uses the bundled Node.js, also through a sy
     // The contents do not matter here, and compressing them takes long.
     fs.truncateSync(path.join(tree, 'lib/muster/node'))
     const packages = ['one', 'other'].map(name => {
-      const [copy, target] = [path.join(folder, name, 'tree'), path.join(folder, name)]
+      const copy = path.join(folder, name, 'tree')
+      const target = path.join(folder, name)
       fs.cpSync(tree, copy, { recursive: true })
       // Simulates a umask of 077.
       if (name === 'other') fs.chmodSync(path.join(copy, 'bin/muster'), 0o700)

@@ -186,7 +186,8 @@ export async function smokeTests(t: Test, system: System): Promise<void> {
 
   await t.test('a token is read from a secret file only if other users cannot read it', async t => {
     const machine = new Machine(t, system)
-    const [management, secret] = [randomUUID(), randomUUID()]
+    const management = randomUUID()
+    const secret = randomUUID()
     const file = machine.write('worker.token', `${secret}\r\n`)
     const share = (isShared: boolean): void => {
       if (!isWindows) fs.chmodSync(file, isShared ? 0o644 : 0o600)

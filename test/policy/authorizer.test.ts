@@ -346,7 +346,8 @@ t.test('an authorizer over separate policies decides and explains as if they wer
       const shared = new Authorizer(compiled, fallback)
       assert.equal(shared.view(...resources), merged.view(...resources))
       for (const [resource, access, text] of requests) {
-        const [actual, expected] = [shared.explain(resource, access, text), merged.explain(resource, access, text)]
+        const actual = shared.explain(resource, access, text)
+        const expected = merged.explain(resource, access, text)
         assert.equal(actual.allowed, expected.allowed)
         assert.deepEqual(
           'rule' in actual && [actual.policy, actual.rule.level],
@@ -414,7 +415,8 @@ t.test('two tokens have the same read-permission hash if and only if they can re
   let equal = 0
   fc.assert(
     fc.property(policies, policies, otherwise, resource, fc.array(name), (one, two, fallback, about, more) => {
-      const [a, b] = [new Authorizer(one, fallback), new Authorizer(two, fallback)]
+      const a = new Authorizer(one, fallback)
+      const b = new Authorizer(two, fallback)
       const named = [...one, ...two]
         .flatMap(({ rules }) => rules)
         .flatMap(given => (given.match === 'whole' ? [] : [given.name]))

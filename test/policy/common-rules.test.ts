@@ -2,7 +2,8 @@ import t from 'tap'
 import { Authorizer, commonRules, readRules, ruleText } from '../../src/policy/index.js'
 import fc from '../support/fast-check.js'
 
-const [read, write] = ['key_prefix "" { policy = "read" } # all', 'key_prefix "" { policy = "write" }']
+const read = 'key_prefix "" { policy = "read" } # all'
+const write = 'key_prefix "" { policy = "write" }'
 const deny = 'key "a" { policy = "deny" }'
 
 t.test('the rules that grant less are returned as they were written', async t => {

@@ -10,8 +10,10 @@ import { temporaryDirectory } from './temporary-directory.js'
 const deadPid = 2 ** 22 + 1
 
 t.test('a new cluster removes what killed runs left behind, but not for another user or container', async t => {
-  const [directory, previous] = [temporaryDirectory(t), os.tmpdir()]
-  const [own, foreign] = [`muster-cluster-${deadPid}-own`, `muster-cluster-${deadPid}-foreign`]
+  const directory = temporaryDirectory(t)
+  const previous = os.tmpdir()
+  const own = `muster-cluster-${deadPid}-own`
+  const foreign = `muster-cluster-${deadPid}-foreign`
   const contained = `muster-cluster-${deadPid}-contained`
   for (const name of [own, foreign, contained]) fs.mkdirSync(path.join(directory, name))
   fs.writeFileSync(path.join(directory, contained, 'pid-namespace'), 'pid:[1]')

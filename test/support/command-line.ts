@@ -19,7 +19,8 @@ export async function commandLine(
   } = {},
 ): Promise<RunResult> {
   const { port } = options
-  let [out, err] = ['', '']
+  let out = ''
+  let err = ''
   const code = await dispatch(args, {
     out: data => {
       out += typeof data === 'string' ? renderText(data) : Buffer.from(data).toString()

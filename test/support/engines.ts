@@ -41,7 +41,8 @@ export function countCommits(store: Store): CountedStore {
 
 /** Returns all store engines. The teardown removes their data. */
 export function engines(t: Test): readonly TestEngine[] {
-  let [directory, opened] = ['', 0]
+  let directory = ''
+  let opened = 0
   let etcd: Promise<TestEtcd> | undefined
   const reducedRuns = (max: number): number => propertyRuns(Math.ceil(max / 10))
   return [

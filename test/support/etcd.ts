@@ -80,7 +80,8 @@ async function launch(
   running: Set<ChildProcess>,
 ): Promise<TestEtcd> {
   const { name = 'm1', address } = options
-  const [endpoint, peerUrl] = [`http://${address}:2379`, `http://${address}:2380`]
+  const endpoint = `http://${address}:2379`
+  const peerUrl = `http://${address}:2380`
   const args = [
     `--name=${name}`,
     '--data-dir=data',

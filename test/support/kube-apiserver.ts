@@ -26,8 +26,12 @@ export interface KubeApiServer {
 
 /** Starts etcd and kube-apiserver on loopback addresses of their own. Both stop when the test ends. */
 export async function startKubeApiServer(t: Test): Promise<KubeApiServer> {
-  const [etcd, address, directory] = [await startEtcd(t), await loopbackAddress(), temporaryDirectory(t)]
-  const [url, token, issuer] = [`https://${address}:6443`, randomUUID(), testCa()]
+  const etcd = await startEtcd(t)
+  const address = await loopbackAddress()
+  const directory = temporaryDirectory(t)
+  const url = `https://${address}:6443`
+  const token = randomUUID()
+  const issuer = testCa()
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   const files = writePem(directory, {
     ca: issuer.ca,

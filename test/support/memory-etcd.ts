@@ -148,7 +148,8 @@ export class MemoryRaft {
 
   /** Whether both members run, are connected, and have each other's current address. */
   #canReach(cluster: MemoryCluster, one: string, other: string): boolean {
-    const [a, b] = [this.#running.get(one), this.#running.get(other)]
+    const a = this.#running.get(one)
+    const b = this.#running.get(other)
     if (a === undefined || b === undefined) return false
     return a === b || (this.#connects(a.host, b.host) && a.hasAddressOf(cluster, b) && b.hasAddressOf(cluster, a))
   }

@@ -121,7 +121,8 @@ export async function runBlocks(t: Test, { blocks, before }: BlockRun): Promise<
     })
   })
   exited.catch(() => undefined)
-  let [stdout, onStdout] = ['', (): void => undefined]
+  let stdout = ''
+  let onStdout = (): void => undefined
   shell.stdout.on('data', (chunk: Buffer) => {
     stdout += chunk.toString()
     onStdout()

@@ -73,7 +73,8 @@ t.test('the quick suite needs no program but Node.js, and no privileges', t => {
 })
 
 t.test('a folder selects all but its long tests, and a run reports what it has left out', t => {
-  const [short, long] = ['test/ui/page.test.ts', 'test/ui/nginx.long.test.ts']
+  const short = 'test/ui/page.test.ts'
+  const long = 'test/ui/nginx.long.test.ts'
   const has = (...args: string[]) => [short, long].map(file => selected(...args).includes(file))
   t.strictSame(has('test/ui'), [true, false])
   t.strictSame(has('--long', 'test/ui'), [true, true])
@@ -110,7 +111,8 @@ t.test('arguments that would run nothing, or the wrong tests, are rejected', t =
 })
 
 t.test('a path may be relative to the root, or to the directory in which npm was started', t => {
-  const [file, env] = ['test/ui/page.test.ts', { INIT_CWD: path.resolve('test/ui') }]
+  const file = 'test/ui/page.test.ts'
+  const env = { INIT_CWD: path.resolve('test/ui') }
   t.strictSame([readOptions(['page.test.ts'], env).tests, readOptions([file], env).tests], [[file], [file]])
   t.end()
 })

@@ -4,7 +4,8 @@ import t from 'tap'
 import { temporaryDirectory } from './temporary-directory.js'
 
 t.test('a directory is removed after the teardown of an agent that started later', async t => {
-  let [directory, content] = ['', '']
+  let directory = ''
+  let content = ''
   await t.test('a test with a directory', async t => {
     directory = temporaryDirectory(t, { conf: { 'web.json': '{}' } })
     t.teardown(() => {
@@ -18,7 +19,8 @@ t.test('a directory is removed after the teardown of an agent that started later
 
 t.test('a failed removal lets the other teardowns run, and is repeated at exit', async t => {
   const listeners = process.listeners('exit')
-  let [directory, stopped] = ['', false]
+  let directory = ''
+  let stopped = false
   await t.test('a test with a busy directory', async t => {
     t.teardown(() => {
       stopped = true

@@ -21,7 +21,8 @@ export async function setKeys(url: string, keys: readonly string[], value: strin
 
 /** Declares a template that reads each key. Returns a function that counts the keys with a value in its file. */
 export function declareTemplate(agent: ClusterAgent, keys: readonly string[]): (value: string) => number {
-  const [source, destination] = [path.join(agent.conf, '../keys.ctmpl'), path.join(agent.conf, '../keys.txt')]
+  const source = path.join(agent.conf, '../keys.ctmpl')
+  const destination = path.join(agent.conf, '../keys.txt')
   fs.writeFileSync(source, keys.map(key => `{{ key "${key}" }}\n`).join(''))
   agent.write('template.json', { templates: [{ source, destination }] })
   return value => (tryReadFile(destination) ?? '').split('\n').filter(line => line === value).length

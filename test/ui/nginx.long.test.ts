@@ -14,7 +14,8 @@ t.test('nginx with the config from docs/web-ui.md proxies the web UI and its eve
   const settings = fencedBlocks(page, 'json5').find(({ text }) => text.includes('allowed_hosts'))
   const agent = await startAgent(t, { dev: true, conf: { 'page.json5': settings?.text } })
   const [lines] = fencedBlocks(page, 'nginx')
-  const [directory, address] = [temporaryDirectory(t), await loopbackAddress()]
+  const directory = temporaryDirectory(t)
+  const address = await loopbackAddress()
   fs.writeFileSync(
     path.join(directory, 'nginx.conf'),
     `daemon off; pid nginx.pid; error_log stderr; events {}

@@ -43,7 +43,8 @@ export function writeTarball(folder, { name, epoch, target }) {
 
 /** Packs a directory into `NAME.zip`, where NAME is the directory's. Sets the files' times to `epoch` (Unix seconds). */
 export function writeZip(folder, { epoch, target }) {
-  const [cwd, name] = [path.dirname(folder), path.basename(folder)]
+  const cwd = path.dirname(folder)
+  const name = path.basename(folder)
   const file = path.resolve(target, `${name}.zip`)
   const entries = filesBelow(folder).map(entry => path.join(name, entry))
   for (const entry of entries) fs.utimesSync(path.join(cwd, entry), epoch, epoch)

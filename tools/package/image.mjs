@@ -43,7 +43,8 @@ const defaults = {
 /** Writes the image of a platform's tree as an archive for `docker load` or `podman load`. */
 export function writeImage(tree, { version, platform, epoch, target }) {
   const context = `${tree}-image`
-  const [root, image] = [path.join(context, 'root'), path.join(context, 'image')]
+  const root = path.join(context, 'root')
+  const image = path.join(context, 'image')
   for (const folder of [root, image]) fs.mkdirSync(folder, { recursive: true })
   const architecture = debianArchitectures[platform]
   unpackDebian([...packages, ...extraDebianPackages(path.join(tree, 'lib/muster/node'))], context, root, architecture)

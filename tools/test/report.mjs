@@ -9,7 +9,9 @@ export const ranNothing = ({ passed, failed, skips, errors }) => passed + failed
 /** Observes the process of a task. Returns a function that prints and returns its results, once it has exited. */
 export function observe(spawn, { names, flat = false }, { grep, 'inspect-brk': isDebugged } = {}) {
   const results = names.map(emptyResult)
-  let [current, start, output] = [results[0], performance.now(), '']
+  let current = results[0]
+  let start = performance.now()
+  let output = ''
   const switchTo = next => {
     current.seconds = (performance.now() - start) / 1000
     ;[current, start] = [next, performance.now()]
@@ -55,7 +57,8 @@ export function observe(spawn, { names, flat = false }, { grep, 'inspect-brk': i
 /** Counts a test that has no subtests, and records failed assertions with the comments of their test. */
 function observeTest(parser, currentResult, titles = []) {
   const errors = []
-  let [hasSubtests, subtestFailed] = [false, false]
+  let hasSubtests = false
+  let subtestFailed = false
   const fail = (message, details = '') => {
     const text = `${[...titles, message].join(' > ')}\n${details.replace(/^/gm, '  ')}`.trimEnd()
     errors.push(text)

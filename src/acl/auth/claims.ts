@@ -46,7 +46,9 @@ interface Times {
 
 /** Returns the token's times in epoch milliseconds, deriving missing ones from the others. */
 function timesOf(claims: Fields, { expirationLeeway, notBeforeLeeway }: Leeways): Times {
-  const [issuedAt, notBefore, expiry] = [timeOf(claims, 'iat'), timeOf(claims, 'nbf'), timeOf(claims, 'exp')]
+  const issuedAt = timeOf(claims, 'iat')
+  const notBefore = timeOf(claims, 'nbf')
+  const expiry = timeOf(claims, 'exp')
   if (issuedAt === 0 && notBefore === 0 && expiry === 0)
     throw loginFailed('no issue time, notbefore, or expiration time encoded in token')
   const until = expiry === 0 ? Math.max(issuedAt, notBefore) + expirationLeeway : expiry

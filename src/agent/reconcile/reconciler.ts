@@ -151,7 +151,8 @@ export class Reconciler implements NodeInputs {
   }
 
   #reconcile(inFiles: Declarations, isRenewed: IsRenewed, scope: Scope, registered?: ReadonlySet<string>): Differences {
-    const [previous, withRecords] = [this.#declared, this.servicesWithRecords()]
+    const previous = this.#declared
+    const withRecords = this.servicesWithRecords()
     const { files, declared, accepted } = this.#collect(inFiles, this.#context(), isRenewed)
     this.#files = files
     this.#declared = declared

@@ -71,7 +71,8 @@ const deniedIds = (denied: readonly DeniedSyncEntry[], kind: DeniedSyncEntry['ki
 
 /** If a service is denied, its checks must not vouch for the older definition that the catalog still has. */
 function retriableChecks({ checks }: SyncRequest['put'], denied: readonly DeniedSyncEntry[]): readonly CheckData[] {
-  const [serviceIds, checkIds] = [deniedIds(denied, 'service'), deniedIds(denied, 'check')]
+  const serviceIds = deniedIds(denied, 'service')
+  const checkIds = deniedIds(denied, 'check')
   return checks.filter(
     ({ id, serviceId, status }) => checkIds.has(id) && (status === 'critical' || !serviceIds.has(serviceId)),
   )
@@ -102,7 +103,8 @@ export function fallbackBatches(
   denied: readonly DeniedSyncEntry[],
 ): readonly TokenBatch[] {
   const { agent } = tokens
-  const [services, checks] = [deniedIds(denied, 'service'), deniedIds(denied, 'check')]
+  const services = deniedIds(denied, 'service')
+  const checks = deniedIds(denied, 'check')
   const wave = new Wave()
   for (const check of retriableChecks(put, denied))
     if (tokens.check(check.id) !== agent) wave.of(agent).put.checks.push(check)

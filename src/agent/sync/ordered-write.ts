@@ -152,7 +152,8 @@ class OrderedWrite {
     const incomplete = new Set(
       this.#changes.put.checks.filter(({ id }) => this.#isDenied('check', id)).map(({ serviceId }) => serviceId),
     )
-    const [checks, retained]: [string[], string[]] = [[], []]
+    const checks: string[] = []
+    const retained: string[] = []
     for (const id of ids) {
       const owner = this.#context.published.get(id)?.serviceId
       // The check was removed with its service.

@@ -52,7 +52,8 @@ export class UnitWriter {
    */
   async requestFor(changedServices: ReadonlySet<string>, changedChecks: ReadonlySet<string>): Promise<SyncRequest> {
     const { local } = this.#deps
-    const [services, checks] = [new Set(changedServices), new Set(changedChecks)]
+    const services = new Set(changedServices)
+    const checks = new Set(changedChecks)
     this.#addUnsynced(services, checks)
     const withOldTags = new Set<string>()
     for (const serviceId of services)

@@ -20,7 +20,8 @@ export const k8s: AutoJoinProvider<'namespace' | 'label_selector' | 'field_selec
       const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = env
       if (!host) throw new Error(`KUBERNETES_SERVICE_HOST is not set; outside a pod, ${execHint}`)
       // Read for each lookup, because the token rotates.
-      const [token, ca] = [readServiceAccountFile('token'), readCa()]
+      const token = readServiceAccountFile('token')
+      const ca = readCa()
       secrets.add(token)
       const url = new URL(`https://${bracketed(host)}:${port}/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`)
       let pods = 0

@@ -52,7 +52,8 @@ export async function resolveId(client: ApiClient, kind: KindWithId, prefix: str
  * @throws MusterError CLI_ACL if the object does not exist
  */
 export async function idFromFlags(client: ApiClient, kind: 'policy' | 'role', flags: ParsedFlags): Promise<string> {
-  const [id = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
+  const id = flagValue(flags, 'id') ?? ''
+  const name = flagValue(flags, 'name') ?? ''
   if (id !== '') return resolveId(client, kind, id)
   const response = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
   if (isMissing(response))

@@ -56,7 +56,8 @@ async function configOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record<str
 }
 
 async function kubernetesOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record<string, string>>> {
-  const [host, cert] = [flagValue(flags, 'kubernetes-host'), flagValue(flags, 'kubernetes-ca-cert')]
+  const host = flagValue(flags, 'kubernetes-host')
+  const cert = flagValue(flags, 'kubernetes-ca-cert')
   const jwt = flagValue(flags, 'kubernetes-service-account-jwt')
   return {
     ...(host !== undefined && { Host: host }),

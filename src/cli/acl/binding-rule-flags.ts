@@ -12,8 +12,10 @@ export const bindingRuleFlags: readonly FlagSpec[] = [
 
 /** Returns the fields of a binding rule that the flags set. */
 export function bindingRuleFromFlags(flags: ParsedFlags): Readonly<Record<string, unknown>> {
-  const [description, selector] = [flagValue(flags, 'description'), flagValue(flags, 'selector')]
-  const [type, name] = [flagValue(flags, 'bind-type'), flagValue(flags, 'bind-name')]
+  const description = flagValue(flags, 'description')
+  const selector = flagValue(flags, 'selector')
+  const type = flagValue(flags, 'bind-type')
+  const name = flagValue(flags, 'bind-name')
   const variable = flagValue(flags, 'bind-vars')
   return {
     ...(description !== undefined && { Description: description }),

@@ -120,10 +120,8 @@ export async function templatedPolicies(
   io: Io,
   prefix: string,
 ): Promise<readonly ApiTemplatedPolicy[]> {
-  const [template, file] = [
-    flagValue(flags, `${prefix}templated-policy`),
-    flagValue(flags, `${prefix}templated-policy-file`),
-  ]
+  const template = flagValue(flags, `${prefix}templated-policy`)
+  const file = flagValue(flags, `${prefix}templated-policy-file`)
   if (template !== undefined && file !== undefined)
     throw aclCommandError(
       'Cannot combine the use of templated-policy flag with templated-policy-file. Use one or the other.',
@@ -158,7 +156,8 @@ function fromFile(text: string, file: string): readonly ApiTemplatedPolicy[] {
     if (key.text !== 'TemplatedPolicy' || label === undefined || value.type !== 'object')
       throw aclCommandError(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, syntaxHint)
     const field = (name: string): HclValue | undefined => value.items.find(item => item.key.text === name)?.value
-    const [name, datacenters] = [field('Name'), field('Datacenters')]
+    const name = field('Name')
+    const datacenters = field('Datacenters')
     return {
       TemplateName: label.text,
       ...(name?.type === 'string' && { TemplateVariables: { Name: name.value } }),

@@ -81,7 +81,8 @@ export const commands = {
     errorPrefix: flags => `Error updating policy ${JSON.stringify(flagText(flags, 'id') || flagText(flags, 'name'))}`,
     read: (client, path) => client.get(path),
     body: async ({ flags, io }, before, id) => {
-      const [name, description] = [flagText(flags, 'name'), flagValue(flags, 'description')]
+      const name = flagText(flags, 'name')
+      const description = flagValue(flags, 'description')
       const rules = flagValue(flags, 'rules')
       return {
         ...(!flagIsSet(flags, 'no-merge') && before),
@@ -101,7 +102,8 @@ export const commands = {
 }
 
 async function rulesOf({ client, flags, io }: CommandContext): Promise<string> {
-  const [rules, token] = [flagValue(flags, 'rules'), flagValue(flags, 'from-token')]
+  const rules = flagValue(flags, 'rules')
+  const token = flagValue(flags, 'from-token')
   if (rules !== undefined && token !== undefined) throw aclCommandError('Cannot specify both -rules and -from-token')
   if (token === undefined) return rules === undefined ? '' : await readDataText(rules, io)
   try {

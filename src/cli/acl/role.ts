@@ -56,7 +56,8 @@ export const commands = {
     examples: [['muster acl role read -name web', 'by name']],
     errorPrefix: flags => `Error reading role ${JSON.stringify(flagText(flags, 'id') || flagText(flags, 'name'))}`,
     read: async ({ client, flags }) => {
-      const [idPrefix, name] = [flagText(flags, 'id'), flagText(flags, 'name')]
+      const idPrefix = flagText(flags, 'id')
+      const name = flagText(flags, 'name')
       const [path, missing] =
         idPrefix === ''
           ? [`name/${encodeURIComponent(name)}`, `Role not found with name ${JSON.stringify(name)}`]

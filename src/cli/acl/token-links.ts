@@ -26,10 +26,8 @@ export const appendLinkFlags: readonly FlagSpec[] = [...grantFlags, ...roleFlags
 
 /** Returns a token's links after `acl token update`. */
 export async function linksAfter({ client, flags, io }: CommandContext, before: ApiToken): Promise<object> {
-  const [specified, appended] = [
-    await linksFromFlags(client, flags, io),
-    await linksFromFlags(client, flags, io, 'append-'),
-  ]
+  const specified = await linksFromFlags(client, flags, io)
+  const appended = await linksFromFlags(client, flags, io, 'append-')
   const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
   const isReplaced = (list: LinkList): boolean => specified[list].length > 0 && !isMerged(list)
   // As in Consul 1.10, replacing one kind of link drops the other kinds too.

@@ -70,7 +70,8 @@ export const command: CliCommand = {
   rejectsArguments:
     'select changes with -service, -node, -key or -accessor, and put quotes around a time that has a space',
   async run(flags, io) {
-    const [isJson, isFollowing] = [wantsJson(flags), flagIsSet(flags, 'follow')]
+    const isJson = wantsJson(flags)
+    const isFollowing = flagIsSet(flags, 'follow')
     const client = await ApiClient.connect(flags, io)
     const query = queryOf(flags)
     const { report, hidden } = await fetchChanges(client, query)
@@ -127,7 +128,8 @@ const missingServers = ({ Unresponsive }: ChangeReport): string =>
 
 /** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
 async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
-  let [after, warning] = [first.Cursor, missingServers(first)]
+  let after = first.Cursor
+  let warning = missingServers(first)
   const age = parseDuration(typeof query.since === 'string' ? query.since : '')
   const startedAt = commandClock.monotonic()
   const warn = (text: string): void => {

@@ -51,7 +51,8 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const other = second ?? (await agentName(client, wan))
     const find = await (wan ? serverCoordinates(client, [first, other]) : nodeCoordinates(client))
-    const [from, to] = [find(first), find(other)]
+    const from = find(first)
+    const to = find(other)
     const milliseconds = (roundTrip(from, to) * 1000).toFixed(3)
     const coordinates = wan ? 'WAN' : 'LAN'
     if (json) printJson(io, { From: first, To: other, Milliseconds: Number(milliseconds), Coordinates: coordinates })

@@ -84,7 +84,8 @@ function asUser<Result>(
   run: () => Result,
 ): { readonly name: string; readonly gid: number; readonly result: Result } | undefined {
   if (process.geteuid?.() !== 0) return undefined
-  const [originalGid, originalGroups] = [process.getegid?.() ?? 0, process.getgroups?.() ?? []]
+  const originalGid = process.getegid?.() ?? 0
+  const originalGroups = process.getgroups?.() ?? []
   let hasGroups = false
   try {
     process.seteuid?.(user)

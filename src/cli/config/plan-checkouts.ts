@@ -38,7 +38,8 @@ export async function planOfCheckouts(
   flags: ParsedFlags,
   io: Io,
 ): Promise<ChangeReport> {
-  const [hosts, shared = []] = [flagValue(flags, 'hosts'), flags.values.get('shared')]
+  const hosts = flagValue(flags, 'hosts')
+  const shared = flags.values.get('shared') ?? []
   const wantsStages = flagIsSet(flags, 'stages')
   if (hosts === undefined && (shared.length > 0 || wantsStages))
     throw new MusterError('USAGE', `${wantsStages ? '-stages' : '-shared'} requires -hosts`, {

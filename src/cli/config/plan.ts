@@ -141,7 +141,8 @@ const isPartial = ({ Diagnostics }: ChangeReport): boolean =>
 function linesByHosts(report: ChangeReport, color: boolean): string {
   const { Changes, SettingValues = [] } = report
   const keyOf = ({ Hosts = [] }: OnHosts): string => Hosts.join('/')
-  const [changes, settings] = [grouped(Changes, keyOf), grouped(SettingValues, keyOf)]
+  const changes = grouped(Changes, keyOf)
+  const settings = grouped(SettingValues, keyOf)
   const sets = new Map([...Changes, ...SettingValues].map(row => [keyOf(row), row.Hosts ?? []]))
   return [...sets]
     .sort(([, a], [, b]) => b.length - a.length)

@@ -76,7 +76,8 @@ const maxApplied = 20
 function alreadyAppliedLines(report: ChangeReport, color: boolean): string {
   const now = new Date()
   const sections = [...grouped(report.AlreadyApplied ?? [], ({ At }) => localTime(At, now))].map(([time, reloads]) => {
-    const [Changes, Settings] = [reloads.flatMap(one => one.Changes), reloads.flatMap(one => one.Settings)]
+    const Changes = reloads.flatMap(one => one.Changes)
+    const Settings = reloads.flatMap(one => one.Settings)
     const shown = changeLines({ ...report, Changes: Changes.slice(0, maxApplied), Settings, NeedsRestart: [] }, color)
     const omitted = Changes.length - maxApplied
     const lines = omitted > 0 ? `${shown}and ${omitted} more, which -format=json lists\n` : shown

@@ -128,7 +128,8 @@ async function validateInput(
   io: Io,
   format: ConfigFormat | undefined,
 ): Promise<{ configurations: readonly Configuration[]; stdin?: string }> {
-  const [paths, shared] = [flags.positional, flags.values.get('shared') ?? []]
+  const paths = flags.positional
+  const shared = flags.values.get('shared') ?? []
   const isEach = flagIsSet(flags, 'each') || shared.length > 0
   if (flagIsSet(flags, 'stdin') || (paths.length === 1 && paths[0] === '-')) {
     if (isEach || paths.some(one => one !== '-'))

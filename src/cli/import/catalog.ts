@@ -149,7 +149,8 @@ export const queries: ImportKind = {
   title: 'prepared queries',
   read: async ({ client, skipped }) =>
     (await client.get<readonly Fields[]>('/v1/query')).flatMap(query => {
-      const [name, problem] = [text(query.Name), querySkipReason(query)]
+      const name = text(query.Name)
+      const problem = querySkipReason(query)
       if (problem !== undefined) {
         skipped.add('prepared query', problem, name)
         return []

@@ -174,7 +174,8 @@ async function importKeys(
   skipped: SkippedRecordList,
   failures: WriteFailure[],
 ): Promise<ImportOutcome> {
-  const [added, changed]: [string[], string[]] = [[], []]
+  const added: string[] = []
+  const changed: string[] = []
   let same = 0
   const excluded = (await readMirrorState(to))?.Excluded ?? []
   const isCopied = ({ key }: KvPair): boolean => {

@@ -8,7 +8,8 @@ import type { Io } from '../output/io.js'
  * @throws MusterError USAGE
  */
 export function connectToSource(flags: ParsedFlags, io: Io): Promise<ApiClient> {
-  const [from, token] = [flagValue(flags, 'from'), flagValue(flags, 'from-token')]
+  const from = flagValue(flags, 'from')
+  const token = flagValue(flags, 'from-token')
   if (from === undefined || from === '')
     throw new MusterError('USAGE', 'Missing -from', { hint: 'write -from=http://consul:8500' })
   const values = new Map(flags.values).set('http-addr', [from])

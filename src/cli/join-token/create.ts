@@ -59,7 +59,8 @@ export const command: CliCommand = {
   rejectsArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
-    const [ttl, uses] = [flagValue(flags, 'ttl'), flagValue(flags, 'uses')]
+    const ttl = flagValue(flags, 'ttl')
+    const uses = flagValue(flags, 'uses')
     if (ttl !== undefined && parseDuration(ttl) === undefined)
       throw new MusterError('USAGE', `-ttl: "${ttl}" is not a duration`, { hint: 'write 30m, 24h or 720h' })
     const client = await ApiClient.connect(flags, io)

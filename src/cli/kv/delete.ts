@@ -45,7 +45,9 @@ export const command: CliCommand = {
 }
 
 function validateUsage(flags: ParsedFlags, key: string): string | undefined {
-  const [cas, recurse, index] = [flagIsSet(flags, 'cas'), flagIsSet(flags, 'recurse'), flagValue(flags, 'modify-index')]
+  const cas = flagIsSet(flags, 'cas')
+  const recurse = flagIsSet(flags, 'recurse')
+  const index = flagValue(flags, 'modify-index')
   // A missing prefix is more likely an unset shell variable than a request to delete every key.
   if (flags.positional.length === 0 || (key === '' && !recurse)) return 'Error! Missing KEY argument'
   if (flags.positional.length > 1) return `Error! Too many arguments (expected 1, got ${flags.positional.length})`

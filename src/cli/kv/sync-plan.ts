@@ -52,7 +52,9 @@ export function planSync(
   const changes: KeyChange[] = []
   const blocked: SyncPlan['blocked'][number][] = []
   for (const key of new Set([...[...files.keys()].sort(), ...byKey.keys()])) {
-    const [value, pair, origin] = [files.get(key), byKey.get(key), origins.get(key)]
+    const value = files.get(key)
+    const pair = byKey.get(key)
+    const origin = origins.get(key)
     if (value !== undefined && pair?.value.equals(value) === true) continue
     const op = value === undefined ? 'remove' : pair === undefined ? 'add' : 'change'
     const { flags = 0n, modifyIndex: index = 0, session = '' } = pair ?? {}

@@ -35,7 +35,8 @@ export const command: CliCommand = {
     ...[formatFlag, ...clientFlags, ...serverFlags, ...tenancyFlags],
   ],
   async run(flags, io) {
-    const [json, isPlan] = [wantsJson(flags), flagIsSet(flags, 'plan')]
+    const json = wantsJson(flags)
+    const isPlan = flagIsSet(flags, 'plan')
     const client = await ApiClient.connect(flags, io)
     const { changes, blocked, extra, isFiltered } = await compare(client, flags, io.cwd)
     const progress: SyncProgress = blocked.some(({ op }) => op !== 'remove')

@@ -66,7 +66,8 @@ export const command: CliCommand = {
 }
 
 async function selection(flags: ParsedFlags, io: Io): Promise<(node: Fields) => boolean> {
-  const [id, isStaleOnly] = [flagValue(flags, 'cluster-id'), flagIsSet(flags, 'stale')]
+  const id = flagValue(flags, 'cluster-id')
+  const isStaleOnly = flagIsSet(flags, 'stale')
   if (id === '' || (id !== undefined && isStaleOnly))
     throw new MusterError('USAGE', '-cluster-id needs an ID, and cannot be combined with -stale')
   if (id !== undefined) return node => exporterOf(node) === id

@@ -51,7 +51,8 @@ export const command: CliCommand = {
 }
 
 function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: UsageCounts) => number>> {
-  const [billable, connect] = [flagIsSet(flags, 'billable'), flagIsSet(flags, 'connect')]
+  const billable = flagIsSet(flags, 'billable')
+  const connect = flagIsSet(flags, 'connect')
   if (billable && connect) throw new MusterError('USAGE', 'Cannot specify both -billable and -connect flags')
   if (billable) return { 'Billable service instances': counts => counts.BillableServiceInstances }
   if (connect)

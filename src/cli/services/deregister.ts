@@ -101,7 +101,8 @@ export const command: CliCommand = {
     const localIds = new Set(Object.keys(services).map(wellFormed))
     let code = 0
     for (const one of ids) {
-      const [node, isOnAgent] = [flagValue(flags, 'node'), localIds.has(wellFormed(one))]
+      const node = flagValue(flags, 'node')
+      const isOnAgent = localIds.has(wellFormed(one))
       const done =
         node === undefined && isOnAgent
           ? await deregister(client, io, one, undefined)

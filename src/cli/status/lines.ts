@@ -37,7 +37,8 @@ export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = 
   const others = Problems.filter(({ AffectsFiles }) => !AffectsFiles)
   const services = Services.Affected.slice(0, maxRows).map(serviceText)
   const isBehind = ({ Code }: AgentGroup): boolean => Code === 'revision' && Summary.Revision !== undefined
-  const [behind, unmet] = [Unmet.filter(isBehind), Unmet.filter(one => !isBehind(one))]
+  const behind = Unmet.filter(isBehind)
+  const unmet = Unmet.filter(one => !isBehind(one))
   const revisions = behind.length > 0 || Revisions.length === 1 ? behind : Revisions.map(revisionGroup)
   const sections = {
     Revision: Summary.Revision === undefined ? [] : [...sentence(Summary.Revision), ...rows(revisions)],

@@ -38,7 +38,8 @@ export function signalsOf(flags: ParsedFlags, hasChild: boolean): { readonly rel
     const signal = flagValue(flags, name) === '' && !hasChild ? defaultValue : (signalOf(flags, name) ?? defaultValue)
     return signal === 'SIGKILL' || signal === 'SIGSTOP' ? 'none' : signal
   }
-  const [reload, kill] = [catchable('reload-signal', 'SIGHUP'), catchable('kill-signal', 'SIGINT')]
+  const reload = catchable('reload-signal', 'SIGHUP')
+  const kill = catchable('kill-signal', 'SIGINT')
   if (platform.processes.reloadSignal === undefined) return { reload: 'none', kill }
   if (reload === 'none' || ![kill, 'SIGINT', 'SIGTERM'].includes(reload)) return { reload, kill }
   throw new MusterError('USAGE', `-reload-signal: "${reload}" is not a signal that is free for this purpose`, {

@@ -83,10 +83,8 @@ export class IncomingHandshakes {
       if (requesters.length > 0) this.#deps.join(requesters.map(lanAddress)).catch(ignore)
     }
     const ignore = (error: unknown): void => {
-      const [why, addresses] = [
-        errorMessage(error),
-        [...new Set([...requesters, ...servers].map(lanAddress))].slice(0, 3).join(', '),
-      ]
+      const why = errorMessage(error)
+      const addresses = [...new Set([...requesters, ...servers].map(lanAddress))].slice(0, 3).join(', ')
       this.#ignoredServersLog.log('warn', 'ignoring servers named by another agent', why, {
         servers: addresses,
         error: why,

@@ -20,7 +20,8 @@ export interface EnrollmentRequest {
 /** @throws MusterError CLUSTER_MESSAGE, ENROLL_INVALID_NAME; neither quotes a secret */
 export function readEnrollmentRequest(body: unknown): EnrollmentRequest {
   const request = new MessageReader(body, 'the request to enroll')
-  const [node, nodeId] = [request.text('node'), request.text('nodeId')]
+  const node = request.text('node')
+  const nodeId = request.text('nodeId')
   const error = enrolledNameError('the node name', node)
   if (error !== undefined) throw new MusterError('ENROLL_INVALID_NAME', error, { status: 400, hint: 'set node_name' })
   if (!isUuid(nodeId)) throw invalidMessage('the node ID in the request to enroll is not a UUID')

@@ -76,7 +76,8 @@ export function acceptsEvent(
   try {
     if (!test(event.nodeFilter)(node)) return false
     if (event.serviceFilter === '') return true
-    const [isService, isTag] = [test(event.serviceFilter), test(event.tagFilter)]
+    const isService = test(event.serviceFilter)
+    const isTag = test(event.tagFilter)
     for (const { id, tags } of services) if (isService(id) && (event.tagFilter === '' || tags.some(isTag))) return true
     return false
   } catch {

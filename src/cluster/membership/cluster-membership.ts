@@ -74,7 +74,8 @@ export class ClusterMembership implements Membership {
     // No member can fail until it has had time, from `respondingSince`, to send a heartbeat to this server.
     const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     // The leases that this server grants to members record it as their `holder`.
-    const [holder, overload] = [options.self().id, this.#overload]
+    const holder = options.self().id
+    const overload = this.#overload
     this.#heartbeats = new HeartbeatProcessor({
       ...deps,
       holder,

@@ -154,7 +154,8 @@ class Liveness {
 
   async #investigate(members: readonly MemberRecord[]): Promise<void> {
     const { catalog, investigate, stalls, clock } = this.#deps
-    const [startedAt, stalledMs] = [clock.monotonic(), stalls.stalledMs]
+    const startedAt = clock.monotonic()
+    const stalledMs = stalls.stalledMs
     const pending = members.map(({ info: { id } }) => {
       const suspect = { ...(this.#suspects.get(id) ?? newSuspect(startedAt)), dueAt: Infinity }
       this.#suspects.set(id, suspect)

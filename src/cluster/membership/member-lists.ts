@@ -33,7 +33,8 @@ export class MemberLists {
   all(): readonly Member[] {
     const { catalog } = this.#options
     if (!catalog.loaded) return this.#beforeCatalog()
-    const [records, status] = [catalog.members.all(), this.#ownStatus()]
+    const records = catalog.members.all()
+    const status = this.#ownStatus()
     if (this.#cached?.records !== records || this.#cached.status !== status)
       this.#cached = { records, status, members: this.#withSelf(records) }
     return this.#cached.members

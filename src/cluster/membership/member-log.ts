@@ -126,7 +126,8 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, sig
   while (!signal.aborted) {
     const topic = catalog.members.topics.all()
     const at = topic.index
-    const [nextMembers, nextLeader] = [membership.members(), membership.leader()]
+    const nextMembers = membership.members()
+    const nextLeader = membership.leader()
     const isSample = membership.cache?.isSample === true
     if (!isProvisional()) {
       // Members enter and leave a sample without changing.

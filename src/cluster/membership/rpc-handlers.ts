@@ -98,7 +98,8 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
     checkPermission(await authorize(), 'node', 'write', nodeOf(id))
-    const [member, sender] = [catalog.members.get(id), readSender(body)]
+    const member = catalog.members.get(id)
+    const sender = readSender(body)
     if (member !== undefined && sender !== undefined && !isSameAgent(member.info, sender))
       throw nodeIdInUse(member.info)
     return id

@@ -25,7 +25,8 @@ const timeoutMs = { request: 5000, exchange: 20_000 }
 /** Serves the one request of a connection, and closes it. Never rejects. */
 export async function serveEnrollment(socket: Socket, handler: EnrollmentHandler, clock: Clock): Promise<void> {
   const closeAfter = (ms: number) => afterInput(clock, ms, () => socket.destroy())
-  const [request, exchange] = [closeAfter(timeoutMs.request), closeAfter(timeoutMs.exchange)]
+  const request = closeAfter(timeoutMs.request)
+  const exchange = closeAfter(timeoutMs.exchange)
   socket.on('error', () => socket.destroy())
   socket.once('close', () => {
     request.cancel()

@@ -25,7 +25,8 @@ export function recombine(
     return undefined
   const changes = changedFiles(before.contributions, contributions)
   if (changes === undefined || ![...changes.old, ...changes.current].every(hasOnlyServices)) return undefined
-  const [old, current] = [combine(changes.old, rules), combine(changes.current, rules)]
+  const old = combine(changes.old, rules)
+  const current = combine(changes.current, rules)
   const { declared, checkFiles } = before
   if (
     current.problems.length > 0

@@ -55,7 +55,8 @@ export class SecretReferences {
   }
 
   #rewriteString(text: string, context: StringContext): string {
-    let [result, done] = ['', 0]
+    let result = ''
+    let done = 0
     for (const [start, end] of secretSpans(text, context, this.#known)) {
       // The reference's own `$` decides whether a `$` before it needs escaping.
       result += `${escaped(`${text.slice(done, start)}$`)}{${this.#variableFor(text.slice(start, end), context)}}`

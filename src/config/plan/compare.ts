@@ -88,7 +88,8 @@ function describe(change: DeclaredChange, before: ConfigVersion, after: ConfigVe
   if (change.op === 'remove') return { details: [] }
   const { secrets } = after.load
   const values = valueDetails(change, secrets)
-  const [old, current] = [before.opaqueValues(change.before?.origin), after.opaqueValues(change.declared.origin)]
+  const old = before.opaqueValues(change.before?.origin)
+  const current = after.opaqueValues(change.declared.origin)
   const keys = change.op === 'change' ? changedParts(old, current) : []
   const names = change.kind === 'node' && values.length > 0 ? partDetails(change) : keys
   const compared = [...values, ...differingKeys(old, current).map(key => [key, current.get(key)])]
@@ -113,7 +114,8 @@ const hostInput = ({ host: name }: PlanTarget, { paths }: Side): readonly Input[
 
 /** The variables, the files that both sides name, and the config files whose old declarations are unknown. */
 function otherInputs(before: ConfigVersion, after: ConfigVersion): readonly [readonly Input[], readonly Input[]] {
-  const [oldNamed, newNamed] = [before.namedFiles(), after.namedFiles()]
+  const oldNamed = before.namedFiles()
+  const newNamed = after.namedFiles()
   const common = [...oldNamed.keys()].filter(written => newNamed.has(written))
   const invalid = new Set(
     before.load.files.filter(one => one.diagnostics.some(isError)).map(({ path }) => before.files.nameOf(path)),

@@ -29,7 +29,8 @@ export function settingChanges(
   { load: after }: ConfigVersion,
 ): readonly SettingChange[] {
   if (after.settings === undefined) return []
-  const [old, current] = [writtenSettings(before), writtenSettings(after)]
+  const old = writtenSettings(before)
+  const current = writtenSettings(after)
   const valuesOf = (key: string): readonly unknown[] => [old.get(key)?.value, current.get(key)?.value]
   const edited = differingKeys(old, current)
   const templated = edited.filter(key => JSON.stringify(valuesOf(key)).includes('{{'))

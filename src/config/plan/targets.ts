@@ -25,7 +25,8 @@ export interface PlanTarget {
 
 export function singleTarget(oldPath: string, newPath: string): PlanTarget {
   const directoryOf = (root: string): string => path.resolve(root, isDirectory(root) ? '' : '..')
-  let [a, b] = [directoryOf(oldPath), directoryOf(newPath)]
+  let a = directoryOf(oldPath)
+  let b = directoryOf(newPath)
   const isBelowTop = (one: string): boolean => path.dirname(one) !== path.parse(one).root
   while (a !== b && path.basename(a) === path.basename(b) && [a, b].every(isBelowTop))
     [a, b] = [path.dirname(a), path.dirname(b)]

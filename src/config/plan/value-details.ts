@@ -22,7 +22,8 @@ export interface ValueDetail {
 export function valueDetails(change: DeclaredChange, secrets: SecretValues): readonly ValueDetail[] {
   const [oldParts = [], newParts = []] = partsOf(change)
   const mask = (fields: Fields): Fields => fieldsOf(secrets.maskAll(maskedService(fields, secrets), { numbers: true }))
-  const [before, after] = [valuesOf(oldParts), valuesOf(newParts)]
+  const before = valuesOf(oldParts)
+  const after = valuesOf(newParts)
   const shown = (change.op === 'add' ? [newParts] : [oldParts, newParts]).map(parts => valuesOf(parts, mask))
   return differingKeys(before, after).map(key => ({
     line: `${secrets.mask(key)}: ${shown.map(values => formatValue(key, values.get(key))).join(' -> ')}`,

@@ -64,7 +64,8 @@ export const maskExpanded = (diagnostics: readonly Diagnostic[], expanded: Secre
 function maskParts(text: string, secrets: readonly string[]): string {
   if (secrets.length === 0) return text
   const all = secrets.join('\n')
-  const [firstQuote, lastQuote] = [text.search(/["']/), text.search(/["'\u2026][^"'\u2026]*$/)]
+  const firstQuote = text.search(/["']/)
+  const lastQuote = text.search(/["'\u2026][^"'\u2026]*$/)
   const masked = text.split('')
   for (let at = 0; at + shortestPart <= text.length; at++) {
     const part = text.slice(at, at + shortestPart)

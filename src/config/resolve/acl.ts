@@ -31,11 +31,9 @@ export function resolveAcl(reader: SettingsReader): Settings['acl'] {
  * ignored.
  */
 function shortestTtl(reader: SettingsReader): Duration {
-  const [token, policy, role] = [
-    reader.duration('acl.token_ttl'),
-    reader.duration('acl.policy_ttl'),
-    reader.duration('acl.role_ttl'),
-  ]
+  const token = reader.duration('acl.token_ttl')
+  const policy = reader.duration('acl.policy_ttl')
+  const role = reader.duration('acl.role_ttl')
   return milliseconds(Math.min(token, policy, role === 0 ? token : role))
 }
 

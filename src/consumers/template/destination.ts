@@ -72,7 +72,8 @@ export class TemplateDestination {
     const { mode, user, group, createsDirectories } = this.#definition
     const isPrivate = mode !== undefined && (mode & othersMayRead) === 0
     const old = await statDestination(this.#file)
-    const [uid, gid] = [await idOf(user, '/etc/passwd'), await idOf(group, '/etc/group')]
+    const uid = await idOf(user, '/etc/passwd')
+    const gid = await idOf(group, '/etc/group')
     const isForeign = inheritsPermissions() && old !== undefined && old.ctimeMs !== this.#committedAt
     const wasShared = isForeign ? platform.files.isShared(this.#file) : undefined
     const isExposed = isPrivate && wasShared === true

@@ -72,7 +72,8 @@ export class FileIndex {
 
   /** Returns the names that must be read again because of what a known name looks like now. */
   poll(name: string): readonly string[] {
-    const [known, entry] = [this.found.get(name), keyFileEntry(this.#source, name)]
+    const known = this.found.get(name)
+    const entry = keyFileEntry(this.#source, name)
     if (entry === undefined || entry.type === 'error' || known?.signature !== entrySignature(entry)) return [name]
     if (known.type !== 'directory' || known.listedAt === entry.stats.ctimeMs) return []
     this.found.set(name, { ...known, listedAt: entry.stats.ctimeMs })

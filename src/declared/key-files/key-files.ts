@@ -150,7 +150,8 @@ export class KeyFiles {
     const changed: string[] = []
     const truncated: string[] = []
     for (const name of this.#unpublished) {
-      const [found, before] = [this.#index.found.get(name), this.values.get(name)]
+      const found = this.#index.found.get(name)
+      const before = this.values.get(name)
       const file = found?.type === 'file' && !hasFailed ? found : undefined
       if (file !== undefined && before !== undefined && this.#isBeingRewritten(name, file, before.value)) {
         truncated.push(name)

@@ -291,7 +291,8 @@ export class DeclaredKeys implements DeclaredKind {
   #prefixWrites(): readonly Change[] {
     const { catalog } = this.#deps
     return this.#prefixes.flatMap((entry): Change | [] => {
-      const [name, { location }] = [nameOf(entry), entry]
+      const name = nameOf(entry)
+      const { location } = entry
       if (hasOrigin(catalog, 'prefix', name, { location })) return []
       const op = hasOrigin(catalog, 'prefix', name, undefined) ? 'create' : 'record'
       return { op, kind: 'prefix', name, location, command: setOrigin('prefix', name, { location }) }

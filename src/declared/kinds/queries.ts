@@ -50,7 +50,8 @@ export class DeclaredQueries implements DeclaredKind {
     const undeclared = new Set(catalog.origins.ids('query'))
     const writes = this.#entries.flatMap(({ definition: { kind, name, query }, origin }): Change | [] => {
       undeclared.delete(query.id)
-      const [existing, location] = [catalog.queries.get(query.id), fileAndLine(origin)]
+      const existing = catalog.queries.get(query.id)
+      const location = fileAndLine(origin)
       const op = existing === undefined ? 'create' : sameQuery(existing, query) ? 'record' : 'update'
       if (op === 'record' && hasOrigin(catalog, kind, query.id, { location })) return []
       return { op, kind, name, id: query.id, location, command: putDeclaredQuery(query, { location }) }

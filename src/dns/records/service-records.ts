@@ -249,7 +249,8 @@ function srvUnit(shared: AnswerContext, instance: Instance): RecordUnit | undefi
   const target = srvTarget(shared, instance)
   if (target === undefined) return undefined
   const port = servicePort(instance, wan, shared.port)
-  const [priority, weight] = [priorityOf(instance), weightOf(instance)]
+  const priority = priorityOf(instance)
+  const weight = weightOf(instance)
   const answer: DnsRecord = { type: 'SRV', name: question.name, ttl, priority, weight, port, target: target.name }
   const owner = nodeName(shared, instance)
   const texts =

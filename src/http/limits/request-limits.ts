@@ -43,7 +43,8 @@ export class RequestLimiter {
     const { mode, readRate, writeRate } = limits.requestLimits
     if (mode === 'disabled' || accepts !== 'forwarded' || isEssential(path)) return undefined
     const kind = method === 'GET' ? 'read' : 'write'
-    const [rate, limiter] = [kind === 'read' ? readRate : writeRate, this.#limiters[kind]]
+    const rate = kind === 'read' ? readRate : writeRate
+    const limiter = this.#limiters[kind]
     // One second's requests may arrive at once.
     limiter.limit = rate < 0 ? undefined : { rate, burst: Math.max(1, rate) }
     const wait = limiter.take(caller())

@@ -18,7 +18,8 @@ export class WaitingWatches {
 
   /** Whether more queries are waiting on the connection than have ended in the current second. */
   areMostWaiting(socket: Socket): boolean {
-    const [counts, now] = [this.#connections.get(socket), this.#clock.monotonic()]
+    const counts = this.#connections.get(socket)
+    const now = this.#clock.monotonic()
     if (counts === undefined) return false
     if (now - counts.since >= windowMs) Object.assign(counts, { ended: 0, since: now })
     return counts.waiting > counts.ended

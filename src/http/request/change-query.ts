@@ -33,7 +33,9 @@ export function readChangeSelection(
   const limit = text === '' ? defaultLimit : Number(text)
   if (!Number.isInteger(limit) || limit < 1 || limit > maxChangesPerResponse)
     throw invalid('limit', text, `a number from 1 to ${maxChangesPerResponse}`)
-  const [service, node, accessor] = [query.first('service'), query.first('node'), query.first('accessor').toLowerCase()]
+  const service = query.first('service')
+  const node = query.first('node')
+  const accessor = query.first('accessor').toLowerCase()
   const prefix = query.has('key') ? query.first('key') : undefined
   const withDeployments = query.flag('deployments', 'Invalid value for deployments: use true or false')
   const hosts = new Set(withDeployments ? nodesOf(service).map(name => name.toLowerCase()) : [])

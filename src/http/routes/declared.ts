@@ -101,12 +101,14 @@ function list({ catalog, reads, settings }: RouteDeps, request: ApiRequest): Pro
 }
 
 function* select(catalog: CatalogReads, type: ListedType, query: RequestQuery, aclFilter: AclFilter) {
-  const [prefix, separator] = [query.first('prefix'), query.first('separator')]
+  const prefix = query.first('prefix')
+  const separator = query.first('separator')
   const after = Buffer.from(query.first('after'))
   let folder: string | undefined
   for (const id of query.has('id') ? [query.first('id')] : catalog.origins.ids(type, prefix)) {
     if (folder !== undefined && id.startsWith(folder)) continue
-    const [name, origin] = [nameOf(catalog, type, id), catalog.origins.locationOf(type, id)]
+    const name = nameOf(catalog, type, id)
+    const origin = catalog.origins.locationOf(type, id)
     if (name === undefined || origin === undefined || !aclFilter.canRead(type, name)) continue
     const end = separator === '' ? -1 : id.indexOf(separator, prefix.length)
     folder = end < 0 ? undefined : id.slice(0, end + separator.length)

@@ -282,10 +282,8 @@ const nodeInfoJson = ({ node, services, checks }: NodeWithEntries) => ({
 
 /** Serializes {@link nodeInfoJson} from cached fragments. */
 function nodeInfo(fragments: Fragments, { node, declaredAt, services, checks }: NodeWithEntries): string {
-  const [servicesJson, checksJson] = [
-    services.map(one => fragments.service(one)),
-    checks.map(one => fragments.check(one)),
-  ]
+  const servicesJson = services.map(one => fragments.service(one))
+  const checksJson = checks.map(one => fragments.check(one))
   return `${JSON.stringify({ ...nodeHead(node), DeclaredAt: declaredAt }).slice(0, -1)},"Services":[${servicesJson.join(',')}],"Checks":[${checksJson.join(',')}]}`
 }
 

@@ -69,7 +69,9 @@ export class ClientConnections {
 
   /** Registers a new connection. Returns false if its client has too many, and none of them is idle. */
   admit(socket: Socket): boolean {
-    const [address = '', ends, limit] = [peerAddress(socket), endsOf(socket), this.#limit()]
+    const address = peerAddress(socket) ?? ''
+    const ends = endsOf(socket)
+    const limit = this.#limit()
     const connections = this.#clients.get(address) ?? new Map<string, Connection>()
     if (limit > 0 && connections.size >= limit && !this.#closeIdle(connections)) return false
     const connection = new Connection(socket, this.#clock)

@@ -53,7 +53,8 @@ export class FairLimiter {
     const usage = this.#callers.get(caller) ?? { count: 0, at: now, rejectedAt: -Infinity }
     this.#callers.delete(caller)
     evictOldest(this.#callers.set(caller, usage), maxCallers)
-    const [own, heaviest] = [decay(usage, now), decay(this.#heaviest, now)]
+    const own = decay(usage, now)
+    const heaviest = decay(this.#heaviest, now)
     const overdraft = own < heaviest ? Math.max(burst, rate) * (1 - own / heaviest) : 0
     const missing = 1 - this.#tokens - overdraft
     // Tolerate early timers and rounding, which would otherwise cause another wait.

@@ -38,7 +38,8 @@ export class FanOutPacer<Receiver> {
     this.#isRunning = true
     await nextTurn()
     for (let sliceSize = sliceSizes.firstRound; this.#next.size > 0; sliceSize = sliceSizes.laterRounds) {
-      const [round, startedAt] = [this.#next, this.#clock.monotonic()]
+      const round = this.#next
+      const startedAt = this.#clock.monotonic()
       this.#next = new Set()
       let count = 0
       for (const receiver of round) {

@@ -30,7 +30,8 @@ export class OverlayMap<Value extends object | string> implements ReadonlyMap<st
     a: ReadonlyMap<string, Value>,
     b: ReadonlyMap<string, Value>,
   ): readonly string[] {
-    const [first, second] = [OverlayMap.#from(a), OverlayMap.#from(b)]
+    const first = OverlayMap.#from(a)
+    const second = OverlayMap.#from(b)
     const [left, right] = first.#base === second.#base ? [first.#overlay, second.#overlay] : [a, b]
     const keys: string[] = []
     // `forEach` is the only iteration that does not allocate a pair for each entry.

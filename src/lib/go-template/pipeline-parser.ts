@@ -71,10 +71,13 @@ export class PipelineParser {
 
   /** Parses the body of a `define` or `block`, which sees no outer variables. */
   isolated<Result>(parse: () => Result): Result {
-    const [scopes, slots] = [this.#scopes, this.#slots]
-    ;[this.#scopes, this.#slots] = [[new Map([['$', 0]])], 1]
+    const scopes = this.#scopes
+    const slots = this.#slots
+    this.#scopes = [new Map([['$', 0]])]
+    this.#slots = 1
     const result = parse()
-    ;[this.#scopes, this.#slots] = [scopes, slots]
+    this.#scopes = scopes
+    this.#slots = slots
     return result
   }
 

@@ -125,7 +125,8 @@ export class GrpcConnection {
 
   /** Closes the connection and fails its calls: those in flight with `error`, waiting ones with `unsent`. */
   close(error = new GrpcError(grpcCode.cancelled, 'the connection was closed locally'), unsent = error): void {
-    const [open, waiting] = [[...this.#open.keys()], [...this.#waiting]]
+    const open = [...this.#open.keys()]
+    const waiting = [...this.#waiting]
     this.#open.clear()
     this.#waiting.clear()
     clearTimeout(this.#timer)

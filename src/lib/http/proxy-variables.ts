@@ -71,7 +71,8 @@ function parseProxy(name: string, value: string, secrets: Pick<SecretValues, 'ad
   // After a "/" in the password, its start would be read as the host and port.
   if (parsed === undefined || `${parsed.url.pathname}${parsed.url.search}${parsed.url.hash}`.includes('@'))
     return new Error(`${name} is not an http or https URL: write http://USER:PASSWORD@HOST:PORT, with "/" as %2F`)
-  const [user, password] = [unescape(parsed.url.username), unescape(parsed.url.password)]
+  const user = unescape(parsed.url.username)
+  const password = unescape(parsed.url.password)
   const proxy = { host: parsed.host, port: portOf(parsed), usesTls: parsed.url.protocol === 'https:' }
   if (user + password === '') return { ...proxy, headers: {} }
   const credentials = Buffer.from(`${user}:${password}`).toString('base64')

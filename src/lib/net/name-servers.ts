@@ -128,7 +128,9 @@ class NameServer {
 
   /** One request at a time is a probe: it ignores `signal`, to find out whether the server is slow or silent. */
   async query(question: Question, timeoutMs: number, signal: AbortSignalLike): Promise<QueryOutcome> {
-    const [isProbe, replies, started] = [!this.#hasProbe, this.#replies, performance.now()]
+    const isProbe = !this.#hasProbe
+    const replies = this.#replies
+    const started = performance.now()
     this.#hasProbe = true
     const reply = await this.#request(question, timeoutMs, isProbe ? undefined : signal)
     if (isProbe) this.#hasProbe = false

@@ -67,7 +67,8 @@ export const socketOutput: ChildStream<readonly Readable[]> = {
 /** Opens one stream for both stdout and stderr. Falls back to a socket for each. */
 export async function openOutput(): Promise<ChildStream<readonly Readable[]>> {
   const pipe = idle.pop() ?? (await createPipe())
-  const [reading, writing] = [openEnd(pipe, O_RDONLY | O_NONBLOCK), openEnd(pipe, O_WRONLY)]
+  const reading = openEnd(pipe, O_RDONLY | O_NONBLOCK)
+  const writing = openEnd(pipe, O_WRONLY)
   if (pipe === undefined || reading === undefined || writing === undefined) {
     close(pipe, reading, writing)
     return socketOutput

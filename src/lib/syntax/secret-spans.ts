@@ -10,7 +10,8 @@ import { headerSpans } from './header-spans.js'
 /** Unanchored regular expression source for `word` with one character inserted, removed, replaced or swapped. */
 const misspelled = (word: string): string =>
   Array.from(word, (letter, at) => {
-    const [before, after] = [word.slice(0, at), word.slice(at + 1)]
+    const before = word.slice(0, at)
+    const after = word.slice(at + 1)
     if (at === 0) return `${after}|${after.charAt(0)}${letter}${after.slice(1)}`
     return `${before}[^]?${after}|${before}[^]${letter}${after}|${before}${after.charAt(0)}${letter}${after.slice(1)}`
   }).join('|')

@@ -10,7 +10,8 @@ export function lineDiff(before: string, after: string): string {
   for (const [i, line] of lines.entries())
     if (!line.startsWith(' ')) isShown.fill(1, Math.max(0, i - contextLines), i + contextLines + 1)
   let diff = ''
-  let [oldLine, newLine] = [1, 1]
+  let oldLine = 1
+  let newLine = 1
   for (let start = 0, end = 0; start < lines.length; start = end) {
     while (isShown[end] === isShown[start]) end++
     const run = lines.slice(start, end)
@@ -31,10 +32,12 @@ const linesOf = (text: string): readonly string[] =>
 /** Returns all lines, each marked with a space, `-` or `+`. */
 function editScript(a: readonly string[], b: readonly string[]): readonly string[] {
   const shorter = Math.min(a.length, b.length)
-  let [head, tail] = [0, 0]
+  let head = 0
+  let tail = 0
   while (head < shorter && a[head] === b[head]) head++
   while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail++
-  const [old, now] = [a.slice(head, a.length - tail), b.slice(head, b.length - tail)]
+  const old = a.slice(head, a.length - tail)
+  const now = b.slice(head, b.length - tail)
   const common = commonLengths(old, now)
   const script = a.slice(0, head).map(line => ` ${line}`)
   for (let i = 0, j = 0; i < old.length || j < now.length;) {

@@ -66,7 +66,8 @@ function* matchesIn(compiled: RE2JS, text: string): Iterable<RegexMatch> {
     return number === undefined || number > compiled.groupCount() ? '' : (matcher.group(number) ?? '')
   }
   for (let from = 0, previousEnd = -1; from <= text.length && matcher.find(from);) {
-    const [start, end] = [matcher.start(), matcher.end()]
+    const start = matcher.start()
+    const end = matcher.end()
     // An empty match directly after another match does not count.
     if (end > previousEnd) yield { start, end, group }
     previousEnd = end

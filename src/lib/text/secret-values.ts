@@ -55,7 +55,8 @@ export class SecretValues {
         spans.push([at, at + form.length])
         at = searched.indexOf(form, at + form.length)
       }
-    let [masked, done] = ['', -1]
+    let masked = ''
+    let done = -1
     for (const [from, to] of spans.sort(([a], [b]) => a - b)) {
       if (from >= done) masked += text.slice(Math.max(done, start), Math.max(from, start)) + hidden
       done = Math.max(done, to)

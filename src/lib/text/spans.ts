@@ -21,7 +21,8 @@ export function merged(spans: readonly Span[]): readonly Span[] {
 }
 
 export function replaceSpans(text: string, spans: readonly Span[], replacement: string): string {
-  let [result, at] = ['', 0]
+  let result = ''
+  let at = 0
   for (const [start, end] of merged(spans)) [result, at] = [result + text.slice(at, start) + replacement, end]
   return result + text.slice(at)
 }

@@ -14,7 +14,8 @@ export function urlPasswords(text: string): readonly Span[] {
   candidate.lastIndex = 0
   for (let match = candidate.exec(text); match !== null; match = candidate.exec(text)) {
     const [, head = '', rest = ''] = match
-    const [start, last] = [match.index + head.length, rest.lastIndexOf('@')]
+    const start = match.index + head.length
+    const last = rest.lastIndexOf('@')
     if (last <= 0) continue
     if (!port.test(rest) || rest.indexOf('@') < last) spans.push([start, start + last])
     // The `@` may belong to another URL in the same word.

@@ -5,7 +5,10 @@ export const hasWildcard = (pattern: string): boolean => /[*?]/.test(pattern)
  * expression, it backtracks only to the last `*`.
  */
 export function matchesWildcard(pattern: string, text: string): boolean {
-  let [next, at, afterStar, resumeAt] = [0, 0, -1, 0]
+  let next = 0
+  let at = 0
+  let afterStar = -1
+  let resumeAt = 0
   while (at < text.length) {
     if (pattern[next] === '*') {
       afterStar = ++next

@@ -50,7 +50,8 @@ function fromFullKey(text: string): EncryptionKey {
   const bytes = Buffer.from(text, 'base64')
   if (![16, 24, 32].includes(bytes.length)) throw invalid('key size must be 16, 24 or 32 bytes', 'ENCRYPT_KEY_SIZE')
   const seedOf = (caName: string): Buffer => Buffer.from(hkdfSync('sha256', bytes, salt, caName, 32))
-  const [serversKey, membersSeed] = [privateKey(seedOf('servers')), seedOf('members')]
+  const serversKey = privateKey(seedOf('servers'))
+  const membersSeed = seedOf('members')
   const membersKey = privateKey(membersSeed)
   const id = idOf(serversKey, membersKey)
   const servers = createCaCertificate('servers', id, serversKey)

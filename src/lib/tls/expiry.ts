@@ -27,7 +27,8 @@ export function expiriesOf(
   { ca = [], cert = '' }: Certificates,
   { caFile, caPath = '', certFile = '' }: Pick<TlsFiles, 'caFile'> & Partial<TlsFiles>,
 ): (now: number) => readonly Problem[] {
-  const [chain, cas] = [parse(cert), ca.flatMap(parse)]
+  const chain = parse(cert)
+  const cas = ca.flatMap(parse)
   const isIssuer = (one: X509Certificate): boolean => chain.some(issued => issued.checkIssued(one))
   const watched = [
     ...chain.map((one, at) => ({ one, subject: certFile, isCa: at > 0, isNeeded: true })),
@@ -35,7 +36,8 @@ export function expiriesOf(
       .filter(one => cas.length <= maxOwnCas || isIssuer(one))
       .map(one => ({ one, subject: caFile || caPath, isCa: true, isNeeded: cas.length === 1 || isIssuer(one) })),
   ].map(({ one, ...rest }) => {
-    const [from, until] = [Date.parse(one.validFrom), Date.parse(one.validTo)]
+    const from = Date.parse(one.validFrom)
+    const until = Date.parse(one.validTo)
     const { certificateDays, caDays, lifetimeShare } = expiryWarning
     const days = rest.isCa ? caDays : until - from > shortLifetimeDays * dayMs ? certificateDays : 0
     const name = rest.isCa ? `the CA "${one.subject.replaceAll('\n', ', ')}"` : 'the certificate'

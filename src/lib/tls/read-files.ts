@@ -83,7 +83,8 @@ function readCaFile(file: string, code: FileErrorCode): string {
 
 function readPair(certFile: string, keyFile: string, protocol: ProtocolSettings): { cert: string; key: string } {
   const failed = 'Failed to load cert/key pair'
-  const [ofCert, ofKey] = [errorFactory('TLS_CERT_FILE', failed), errorFactory('TLS_KEY_FILE', failed)]
+  const ofCert = errorFactory('TLS_CERT_FILE', failed)
+  const ofKey = errorFactory('TLS_KEY_FILE', failed)
   const cert = readChain(certFile, ofCert)
   const key = read(keyFile, ofKey)
   if (!new X509Certificate(cert).checkPrivateKey(privateKey(key, keyFile, ofKey))) {

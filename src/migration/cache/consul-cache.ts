@@ -102,10 +102,12 @@ export class ConsulCache {
   /** Never rejects. */
   async run(closed: AbortSignal): Promise<void> {
     const { consul, clock } = this.#deps
-    let [failures, readAt] = [0, clock.monotonic()]
+    let failures = 0
+    let readAt = clock.monotonic()
     while (!closed.aborted) {
       try {
-        const [api, waitingSince] = [consul(), clock.monotonic()]
+        const api = consul()
+        const waitingSince = clock.monotonic()
         const index = await this.#waitForChange(api, closed)
         this.#behindSince ??= this.#pingSince ?? earliestChange(readAt, waitingSince, clock.monotonic())
         readAt = clock.monotonic()
@@ -157,7 +159,8 @@ export class ConsulCache {
 
   /** Reads the nodes on which a check has a new status. Returns false if the change needs a full read. */
   async #readStatuses(api: ConsulApi, index: number, closed: AbortSignal): Promise<boolean> {
-    const [listing, snapshot] = [this.#listing, this.#snapshot]
+    const listing = this.#listing
+    const snapshot = this.#snapshot
     // An index that went backward means that Consul was reset.
     if (listing === undefined || snapshot === undefined || index < this.#index) return false
     if ((await registrationIndex(api, closed)) > listing.index) return false

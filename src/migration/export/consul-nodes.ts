@@ -15,7 +15,8 @@ export class ConsulNodeReader {
   async read(snapshot: ConsulSnapshot, machines: Machines, clusterId: string): Promise<ExportInput['nodes']> {
     const nodes = new Map<string, ConsulNode>()
     await forEachInSlices(snapshot.nodes, ([key, entry]) => {
-      const [exporter, state] = [exporterOf(entry), machines.get(key)?.state ?? 'left']
+      const exporter = exporterOf(entry)
+      const state = machines.get(key)?.state ?? 'left'
       const wasCopy = exporter === '' && objectsOf(entry.Checks).some(({ CheckID }) => CheckID === livenessCheckId)
       if (state === 'left' && exporter !== clusterId && !wasCopy) return
       const node = this.#converted.get(entry) ?? { entry, content: copyOfConsulNode(entry) }

@@ -119,7 +119,8 @@ export class Exporter {
     const consul = this.#deps.consul()
     for (const updates of this.#confirmed.splice(0)) this.#backlog.confirmed(updates)
     const input = await this.#readInput(consul, closed)
-    const [plan, now] = [planExport(input), clock.monotonic()]
+    const plan = planExport(input)
+    const now = clock.monotonic()
     const { conflicts, held, prunes } = plan
     const { copies, withheld, exposed } = await this.#protection.filter(
       plan.copies,
@@ -149,7 +150,8 @@ export class Exporter {
     const snapshot = await cache.read(closed)
     // A server that has lost its quorum may not know it yet.
     await catalog.barrier()
-    const [machines, clusterId] = [await this.#machines(), catalog.clusterId.get() ?? noClusterId]
+    const machines = await this.#machines()
+    const clusterId = catalog.clusterId.get() ?? noClusterId
     const nodes = await this.#consulNodes.read(snapshot, machines, clusterId)
     if (this.#members === undefined || !isSettled({ clusterId, machines, nodes, members: this.#members }))
       this.#members = await readMembers(consul, closed)
@@ -214,7 +216,8 @@ export class Exporter {
     if (this.#confirmed.length > 0) return
     const localChange = async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
-        const [{ revision }, startedAt] = [catalog, clock.monotonic()]
+        const { revision } = catalog
+        const startedAt = clock.monotonic()
         if ((await this.#machines()) !== machines) return
         await pause(clock, pauseAfter(clock.monotonic() - startedAt), signal)
         await catalog.wait(catalog.topics.all(), revision, hours(1), signal)

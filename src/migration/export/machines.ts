@@ -29,7 +29,8 @@ export class MachineReader {
 
   /** Returns the previous map if nothing has changed that the export writes. */
   async read(clusterId: string): Promise<Machines> {
-    const [machines, versions] = [new Map<string, Machine>(), new Map<string, string>()]
+    const machines = new Map<string, Machine>()
+    const versions = new Map<string, string>()
     await forEachInSlices(this.#currentMembers(), ([key, member]) => {
       const version = `${clusterId} ${member.modified} ${this.#catalog.nodes.topics.one(key).index}`
       const previous = this.#machines.get(key)

@@ -92,7 +92,8 @@ export function nodeUpdate(wanted: NodeCopy, existing: ConsulNode | undefined): 
   // After the new checks, so that an instance is never without one.
   changes.push(...goneChecks.map(check => [checkOperation('delete', check)]))
 
-  const [nodeChecks, others] = [changedChecks(''), changes.filter(change => change.length > 0)]
+  const nodeChecks = changedChecks('')
+  const others = changes.filter(change => change.length > 0)
   // A recent Consul ignores a write that changes only the case of the name.
   const isSameNode = sameData({ ...present.node, Node }, wanted.node)
   if (nodeChecks.length + others.length + registrations.length === 0 && isSameNode) return undefined

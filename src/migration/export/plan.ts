@@ -58,7 +58,8 @@ export function planExport(input: ExportInput): ExportPlan {
   const returned: Machine[] = []
   for (const [key, machine] of machines) {
     if (machine.state === 'left') continue
-    const [member, existing] = [members.get(key), nodes.get(key)]
+    const member = members.get(key)
+    const existing = nodes.get(key)
     const reason = member?.isRunning === true ? 'agent' : otherOwnerOf(existing, clusterId)
     const isFailed = machine.state === 'failed'
     if (member?.isRunning === false && !isFailed) prunes.push(member.name)

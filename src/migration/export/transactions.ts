@@ -22,7 +22,8 @@ export function* inTransactions(updates: readonly NodeUpdate[]): Iterable<readon
     const operations = [update.guard?.node ?? {}, ...part.now.nodeChecks, ...part.now.changes.flat()]
     if (!room.take(operations) && batch.length > 0) {
       yield batch
-      ;[batch, room] = [[], new Room()]
+      batch = []
+      room = new Room()
       room.take(operations)
     }
     batch.push(part)

@@ -37,7 +37,8 @@ export class CopyWriter {
   async write(updates: readonly NodeUpdate[], context: WriteContext): Promise<readonly Rejection[]> {
     const rejections: Rejection[] = []
     const canGuard = (update: NodeUpdate): boolean => update.guard === undefined || this.#indexOf(update) !== undefined
-    let [pending, passes] = [updates, 0]
+    let pending = updates
+    let passes = 0
     while (pending.length > 0 && passes < perNode.transactions) {
       const rejectedBefore = rejections.length
       if (!pending.every(canGuard)) await this.#readIndexes(pending, context)

@@ -12,7 +12,8 @@ export interface KeyMirrorDeps {
 }
 
 /** Batch limits that every store accepts: the number of keys, and the value bytes at which a batch is closed. */
-const [maxKeys, enoughBytes] = [40, 512 * 1024]
+const maxKeys = 40
+const enoughBytes = 512 * 1024
 
 /** Makes the mirrored keys under a prefix equal to Consul's listing. */
 export async function copyKeys(

@@ -60,7 +60,9 @@ export class NodeMirror {
     const { catalog, onOwnCopies } = this.#deps
     const isFullRead = fullReads !== this.#fullReads
     this.#nodesIndex = catalog.nodes.topics.all().index
-    const [copies, remote, changed]: [Fields[], Fields[], Fields[]] = [[], [], []]
+    const copies: Fields[] = []
+    const remote: Fields[] = []
+    const changed: Fields[] = []
     await forEachInSlices(nodes, ([key, node]) => {
       if (isExportedCopy(node)) copies.push(node)
       else if (!isLocalNode(catalog, key)) {

@@ -42,7 +42,8 @@ export interface MirrorPart {
 
 export function nodesPart(deps: PartDeps): MirrorPart {
   const { cache, clock } = deps
-  const [mirror, lag] = [new NodeMirror(deps), new SyncLag(clock)]
+  const mirror = new NodeMirror(deps)
+  const lag = new SyncLag(clock)
   let previous: ConsulSnapshot | undefined
   cache.onChange = changedAt => {
     lag.changed(changedAt)
@@ -64,7 +65,9 @@ export function nodesPart(deps: PartDeps): MirrorPart {
 export function keysPart(deps: PartDeps, prefix: string): MirrorPart {
   const { catalog, source, clock } = deps
   const lag = new SyncLag(clock)
-  let [index, readAt, copies] = [0, clock.monotonic(), '']
+  let index = 0
+  let readAt = clock.monotonic()
+  let copies = ''
   let waitSeconds = blockingWaitSeconds
   const query = (after: number, signal: AbortSignal) =>
     queryConsul(source, `${keysPath(prefix)}?recurse`, after, signal, waitSeconds)
@@ -103,7 +106,8 @@ export function keysPart(deps: PartDeps, prefix: string): MirrorPart {
 
 /** Changes with the mirrored keys under a prefix, but not with the keys that this cluster has taken over. */
 async function versionOfCopies({ kv, mirror }: Catalog, prefix: string): Promise<string> {
-  let [count, newest] = [0, 0]
+  let count = 0
+  let newest = 0
   await forEachInSlices([...kv.keysBelow(prefix)], key => {
     if (!mirror.covers(key)) return
     count++

@@ -36,7 +36,8 @@ export type SocketEnds = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddr
  * different names. Undefined for any other connection.
  */
 export function localConnectionName(socket: SocketEnds): string | undefined {
-  const [own, peer] = [peerAddress({ remoteAddress: socket.localAddress }), peerAddress(socket)]
+  const own = peerAddress({ remoteAddress: socket.localAddress })
+  const peer = peerAddress(socket)
   if (own === undefined || peer === undefined) return undefined
   if (own !== peer && !(isLoopback(own) && isLoopback(peer))) return undefined
   return [`${own} ${socket.localPort}`, `${peer} ${socket.remotePort}`].sort().join(' ')

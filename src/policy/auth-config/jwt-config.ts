@@ -75,7 +75,8 @@ export function readJwtConfig(config: RawAuthConfig): JwtConfig {
 
 function sourceOf(reader: AuthConfigReader): KeySource {
   const publicKeys = reader.texts('JWTValidationPubKeys')
-  const [jwks, discovery] = [reader.text('JWKSURL'), reader.text('OIDCDiscoveryURL')]
+  const jwks = reader.text('JWKSURL')
+  const discovery = reader.text('OIDCDiscoveryURL')
   if ([publicKeys.length > 0, jwks !== '', discovery !== ''].filter(Boolean).length !== 1)
     throw invalidConfig(
       `exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`,

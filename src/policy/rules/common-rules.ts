@@ -11,10 +11,12 @@ import type { Level, Rule } from './types.js'
  * @throws MusterError ACL_RULES_INVALID
  */
 export function commonRules(first: string, second: string, defaultPolicy: DefaultPolicy): string {
-  const [a, b] = [compile(first), compile(second)]
+  const a = compile(first)
+  const b = compile(second)
   const rules = [...a.rules, ...b.rules]
   const compared = rules.map(rule => {
-    const [inFirst, inSecond] = [levelOf(a.policy, rule), levelOf(b.policy, rule)]
+    const inFirst = levelOf(a.policy, rule)
+    const inSecond = levelOf(b.policy, rule)
     if (inFirst !== undefined && inSecond !== undefined)
       return { rule, inFirst, inSecond, level: inFirst === 'deny' || grants(inSecond, inFirst) ? inFirst : inSecond }
     // Without a rule, other policies and the default decide.

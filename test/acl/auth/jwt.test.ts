@@ -169,7 +169,8 @@ void t.test('JWT claims are mapped to the values and lists that binding rules us
 
 void t.test('a JWKS is cached, and fetched again for an unknown key or after it has aged', async t => {
   const provider = await startIdentityServer(t)
-  const [first, second] = [signingKey('RS256'), signingKey('ES256')]
+  const first = signingKey('RS256')
+  const second = signingKey('ES256')
   provider.reply = () => ({ status: 500, text: 'broken' })
   const config = { JWKSURL: `${provider.url}/keys`, JWKSCACert: provider.caCert }
   const { logins, clock } = loginsWith(stopping(t), method(config))
@@ -220,7 +221,8 @@ void t.test('a JWKS response is rejected if it is too large, not JSON, or from a
 
 void t.test('OIDC discovery verifies the issuer and accepts only the configured algorithms', async t => {
   const provider = await startIdentityServer(t)
-  const [es, rs] = [signingKey('ES256'), rs256]
+  const es = signingKey('ES256')
+  const rs = rs256
   const set = await keySet(['e', es], ['r', rs])
   let issuer = provider.url
   provider.reply = ({ path }) =>

@@ -115,7 +115,8 @@ void t.test('after random ACL policy changes, replication converges and then wri
           const data = policyData({ id: uuid(change.number), name: change.name, rules: change.rules })
           await attempt(from.policies.get(data.id) === undefined ? createPolicy(data) : updatePolicy(data))
         } else if (change.kind === 'swap') {
-          const [one, other] = [from.policies.get(uuid(change.number)), from.policies.get(uuid(change.other))]
+          const one = from.policies.get(uuid(change.number))
+          const other = from.policies.get(uuid(change.other))
           if (one === undefined || other === undefined || one === other) continue
           await attempt(updatePolicy({ ...policyData(one), name: 'between' }))
           await attempt(updatePolicy({ ...policyData(other), name: one.name }))

@@ -97,7 +97,8 @@ void t.test('a request whose response was lost can be repeated, also once the to
 
 void t.test("a client's secrets and token never yield a server's enrollment", async t => {
   const { catalog } = await openCatalog(t)
-  const [token, spent] = [await addJoinToken(catalog), await addJoinToken(catalog, { server: true, uses: 1 })]
+  const token = await addJoinToken(catalog)
+  const spent = await addJoinToken(catalog, { server: true, uses: 1 })
   const machine = newMachine('n1')
   await tryEnroll(catalog, machine, token)
   await tryEnroll(catalog, newMachine('s2'), spent)
@@ -136,7 +137,8 @@ void t.test('concurrent machines get no more uses than a token has', async t => 
 
 void t.test('a revoked token enrolls nothing, and its machines retain their tokens', async t => {
   const { catalog } = await openCatalog(t)
-  const [token, machine] = [await addJoinToken(catalog), newMachine('n1')]
+  const token = await addJoinToken(catalog)
+  const machine = newMachine('n1')
   await tryEnroll(catalog, machine, token)
   t.equal(await run(catalog, revokeJoinToken(token.id)), true)
   t.equal(await run(catalog, revokeJoinToken(token.id)), false)
@@ -196,7 +198,8 @@ void t.test('a name in use needs a token for exactly that name, and its machine 
     const { catalog } = await openCatalog(t)
     const holder = newMachine('db1')
     await occupy(catalog, holder)
-    const [any, exact] = [await addJoinToken(catalog), await addJoinToken(catalog, { node: 'db1' })]
+    const any = await addJoinToken(catalog)
+    const exact = await addJoinToken(catalog, { node: 'db1' })
     t.equal(await tryEnroll(catalog, newMachine('db1'), any), 'ENROLL_NAME_IN_USE', title)
     t.equal(await tryEnroll(catalog, newMachine('DB1'), any), 'ENROLL_NAME_IN_USE', `${title}, in upper case`)
     const stranger = { ...newMachine('db1'), nodeId: holder.nodeId }
@@ -208,7 +211,8 @@ void t.test('a name in use needs a token for exactly that name, and its machine 
 
 void t.test('a member without tokens of its own can enroll under its name, but a copy of it cannot', async t => {
   const { catalog } = await openCatalog(t)
-  const [token, member] = [await addJoinToken(catalog), newMachine('n1')]
+  const token = await addJoinToken(catalog)
+  const member = newMachine('n1')
   await addMember(catalog, member)
   t.equal(await tryEnroll(catalog, { ...member, node: 'copy' }, token), 'ENROLL_ID_IN_USE')
   t.equal(await tryEnroll(catalog, member, token), 'new')
@@ -219,8 +223,10 @@ void t.test('a member without tokens of its own can enroll under its name, but a
 void t.test('a removed machine loses its tokens, and returns only with a newer join token', async t => {
   const { catalog } = await openCatalog(t)
   // The clock of the server that creates the second token is ahead, and that of the last one is behind.
-  const [token, unused] = [await addJoinToken(catalog), await addJoinToken(catalog, {}, now + 9000)]
-  const [machine, other] = [newMachine('n1'), newMachine('n2')]
+  const token = await addJoinToken(catalog)
+  const unused = await addJoinToken(catalog, {}, now + 9000)
+  const machine = newMachine('n1')
+  const other = newMachine('n2')
   for (const one of [machine, other]) await tryEnroll(catalog, one, token)
   t.equal((await remove(catalog, machine, now + 1000)).deleted.length, 3)
   t.strictSame([hasTokens(catalog, machine), hasTokens(catalog, other)], [false, true])
@@ -239,7 +245,9 @@ void t.test('a removed machine loses its tokens, and returns only with a newer j
 void t.test('after a total loss, a newer machine enrolls again with the secrets that it has', async t => {
   const { catalog } = await openCatalog(t)
   const token = await addJoinToken(catalog)
-  const [older, removed, newer] = [newMachine('older'), newMachine('removed'), newMachine('newer')]
+  const older = newMachine('older')
+  const removed = newMachine('removed')
+  const newer = newMachine('newer')
   for (const machine of [older, removed]) await tryEnroll(catalog, machine, token)
   await remove(catalog, removed)
   const { entries } = await catalog.save()
@@ -293,7 +301,8 @@ void t.test('a machine cannot enroll with the name of a node that was registered
 
 void t.test('the node ID of a member without a probe key proves nothing while that member runs', async t => {
   const { catalog } = await openCatalog(t)
-  const [machine, token] = [newMachine('old'), await addJoinToken(catalog)]
+  const machine = newMachine('old')
+  const token = await addJoinToken(catalog)
   await run(catalog, memberAlive({ info: agentInfo('old', '1', { id: machine.nodeId }), tags: {} }))
   t.equal(await tryEnroll(catalog, machine, token), 'ENROLL_NAME_IN_USE')
   await run(catalog, memberLeft(machine.nodeId, hours(1)))
@@ -305,11 +314,9 @@ void t.test('an enrollment loses a race for the last use, for the name, or again
   const enrollWith = ({ hash }: { readonly hash: string }, node: string) =>
     enroll({ ...newMachine(node), address, hash, server: false }, { ca: 'the CA', isSecondary: false, now })
   const services = ['web']
-  const [once, first, second] = [
-    await addJoinToken(catalog, { services, uses: 1 }),
-    await addJoinToken(catalog, { services }),
-    await addJoinToken(catalog, { services }),
-  ]
+  const once = await addJoinToken(catalog, { services, uses: 1 })
+  const first = await addJoinToken(catalog, { services })
+  const second = await addJoinToken(catalog, { services })
   t.equal(await raceWith(catalog, enrollWith(once, 'a'), enrollWith(once, 'b')), 'JOIN_TOKEN_USED')
   t.equal(await raceWith(catalog, enrollWith(first, 'c'), enrollWith(second, 'c')), 'ENROLL_NAME_IN_USE')
   t.equal(await raceWith(catalog, enrollWith(first, 'd'), revokeJoinToken(first.id)), 'JOIN_TOKEN_UNKNOWN')
@@ -320,7 +327,8 @@ void t.test('an enrollment loses a race for the last use, for the name, or again
 void t.test('an enrollment is not forgotten if its machine is a member or has enrolled again', async t => {
   const { catalog } = await openCatalog(t)
   const token = await addJoinToken(catalog, { node: 'a' })
-  const [first, second] = [newMachine('a'), newMachine('a')]
+  const first = newMachine('a')
+  const second = newMachine('a')
   const forget = () => forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail(), dc1)
   await tryEnroll(catalog, first, token)
   const again = enroll(
@@ -345,7 +353,9 @@ void t.test(
   "a machine with a running member's probe key, or its secrets, but another node ID is a stranger",
   async t => {
     const { catalog } = await openCatalog(t)
-    const [member, enrolled, token] = [newMachine('a'), newMachine('b'), await addJoinToken(catalog)]
+    const member = newMachine('a')
+    const enrolled = newMachine('b')
+    const token = await addJoinToken(catalog)
     await addMember(catalog, member)
     await tryEnroll(catalog, enrolled, token)
     for (const original of [member, enrolled])
@@ -355,7 +365,8 @@ void t.test(
 
 void t.test('an enrolled member gets new tokens only with a join token for exactly its name', async t => {
   const { catalog } = await openCatalog(t)
-  const [token, machine] = [await addJoinToken(catalog), newMachine('n1')]
+  const token = await addJoinToken(catalog)
+  const machine = newMachine('n1')
   await tryEnroll(catalog, machine, token)
   await addMember(catalog, machine)
   const again = { ...machine, secrets: newSecrets() }
@@ -391,7 +402,9 @@ void t.test('of two machines that enroll with one node ID at the same time, one 
 
 void t.test("a machine enrolls neither with another node's ID, nor with that ID as its name", async t => {
   const { catalog } = await openCatalog(t)
-  const [token, member, enrolled] = [await addJoinToken(catalog), newMachine('a'), newMachine('b')]
+  const token = await addJoinToken(catalog)
+  const member = newMachine('a')
+  const enrolled = newMachine('b')
   await addMember(catalog, member)
   await tryEnroll(catalog, enrolled, token)
   await run(catalog, register({ node: 'external', id: uuid('e'), address: '192.0.2.9' }))
@@ -405,12 +418,12 @@ void t.test("an ephemeral machine's name passes to a machine with its address an
   const leave: Holder = (catalog, { nodeId }) => run(catalog, memberLeft(nodeId, hours(1)))
   for (const stop of [fail, leave]) {
     const { catalog } = await openCatalog(t)
-    const [token, other] = [
-      await addJoinToken(catalog, { ephemeral: true }),
-      await addJoinToken(catalog, { ephemeral: true }),
-    ]
+    const token = await addJoinToken(catalog, { ephemeral: true })
+    const other = await addJoinToken(catalog, { ephemeral: true })
     const lasting = await addJoinToken(catalog)
-    const [previous, next, permanent] = [newMachine('ip-1'), newMachine('ip-1'), newMachine('db')]
+    const previous = newMachine('ip-1')
+    const next = newMachine('ip-1')
+    const permanent = newMachine('db')
     await tryEnroll(catalog, previous, token)
     await tryEnroll(catalog, permanent, lasting)
     for (const machine of [previous, permanent]) await addMember(catalog, machine)

@@ -24,7 +24,8 @@ async function open(t: Test) {
 
 void t.test('an ephemeral machine loses its tokens when its member is reaped, and not when it leaves', async t => {
   const { catalog, clock, ephemeral } = await open(t)
-  const [machine, permanent] = [newMachine('ephemeral'), newMachine('permanent')]
+  const machine = newMachine('ephemeral')
+  const permanent = newMachine('permanent')
   await tryEnroll(catalog, machine, ephemeral)
   await tryEnroll(catalog, permanent, await addJoinToken(catalog))
   for (const one of [machine, permanent]) await addMember(catalog, one)
@@ -44,7 +45,8 @@ void t.test(
   'an ephemeral machine has ten minutes to become a member, and the reconnect timeout after a restore',
   async t => {
     const { catalog, clock, ephemeral } = await open(t)
-    const [recent, restored] = [newMachine('n1'), newMachine('n2')]
+    const recent = newMachine('n1')
+    const restored = newMachine('n2')
     await tryEnroll(catalog, recent, ephemeral, { now: clock.now() })
     await tryEnroll(catalog, restored, ephemeral, { now: clock.now() - hours(1) })
     for (const [waited, expected] of [
@@ -69,7 +71,8 @@ void t.test('an ephemeral machine also loses the tokens that have replaced those
 
 void t.test("an ephemeral machine loses its tokens at once with its own member, but not its predecessor's", async t => {
   const { catalog, clock } = await open(t)
-  const [previous, machine] = [newMachine('n1'), newMachine('n1')]
+  const previous = newMachine('n1')
+  const machine = newMachine('n1')
   await addMember(catalog, previous)
   await run(catalog, memberLeft(previous.nodeId, hours(1)))
   await tryEnroll(catalog, machine, await addJoinToken(catalog, { ephemeral: true, node: 'n1' }))

@@ -124,7 +124,9 @@ void t.test('of two concurrent requests for one secret or for the bootstrap, onl
 
 void t.test('an update does not bring back an ACL object that is deleted at the same time', async t => {
   const { catalog } = await openCatalog(t)
-  const [policy, role, rule] = [policyData({}), roleRequest({}), ruleRequest({})]
+  const policy = policyData({})
+  const role = roleRequest({})
+  const rule = ruleRequest({})
   const { accessor } = await addToken(catalog)
   const anySelector = () => undefined
   const creations = [createPolicy(policy), createRole(role), setAuthMethod(methodRequest(), 'first')]

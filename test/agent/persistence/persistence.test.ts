@@ -412,7 +412,9 @@ t.test(
   'the directories of the node ID, the registrations and the check states are private',
   needs('Linux'),
   async t => {
-    const [id, entries, states] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
+    const id = temporaryDirectory(t)
+    const entries = temporaryDirectory(t)
+    const states = temporaryDirectory(t)
     resolveNodeId({ nodeId: '', dataDir: `${id}/new` })
     await new EntryLog(`${entries}/new/journal`, systemClock, new RecordingLog()).close()
     await new Journal(`${states}/new/journal`, systemClock, new RecordingLog()).close()

@@ -31,7 +31,9 @@ const declarationsOf = (definitions: Definitions) => ({
 /** Starts a reconciler whose files each declare one of these definitions. Its checks never run. */
 export function startReconciler(definitions: Definitions, options: Options = {}) {
   const { persistence = noPersistence(), clock = new FakeClock(), bootId, secrets = new SecretValues() } = options
-  const [log, restored, nothing] = [new RecordingLog(), persistence.restore(), () => undefined]
+  const log = new RecordingLog()
+  const restored = persistence.restore()
+  const nothing = () => undefined
   const local = new LocalState({ discardOutput: false, now: () => clock.now() })
   const save = persistence.setStatus.bind(persistence)
   const states = new CheckStates({ local, clock, save, bootId, ttlDeadline: nothing }, restored.statuses)

@@ -24,7 +24,8 @@ function start(dataDir: string, files: Definitions, clock = new FakeClock()) {
 
 /** Adds maintenance mode and a check to the service of a file, runs the steps, and returns the notes of both. */
 async function notesAfter(t: Test, steps: readonly (string | number)[]) {
-  const [dataDir, clock] = [temporaryDirectory(t), new FakeClock()]
+  const dataDir = temporaryDirectory(t)
+  const clock = new FakeClock()
   let agent = start(dataDir, [web], clock)
   await agent.registrations.setMaintenance('web', true, 'repair')
   await agent.registrations.registerCheck(check('extra', { serviceId: 'web', notes: 'repair' }))
@@ -85,7 +86,8 @@ t.test('maintenance mode outlasts a registration of the client library by an hou
 })
 
 t.test('an overridden service retains the checks that go together with its declaration', async t => {
-  const [declared, probe] = [service('web', { checks: [check('alive')] }), check('probe', { serviceId: 'web' })]
+  const declared = service('web', { checks: [check('alive')] })
+  const probe = check('probe', { serviceId: 'web' })
   const cases = [
     ['both files are deleted', [[]], ['alive', 'probe']],
     ['both files are deleted while the agent is stopped', [], ['alive', 'probe']],

@@ -34,7 +34,9 @@ t.test(
   'an ACL denial of a service or check sync names the missing permission and a command that grants it',
   async t => {
     const context = { ...setup(), node: 'n1', datacenter: 'dc1' }
-    const [node, renew, create] = ['node:write on "n1"', 'muster acl agent-tokens', 'muster acl token create']
+    const node = 'node:write on "n1"'
+    const renew = 'muster acl agent-tokens'
+    const create = 'muster acl token create'
     const inFile = '  # then set it as "token" in the file'
     const cases: readonly (readonly [DeniedSyncEntry['kind'], string, string, string, Partial<DeniedSyncEntry>?])[] = [
       ['node', 'n1', node, renew],

@@ -7,7 +7,8 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
 const management = '11111111-1111-4111-8111-111111111111'
-const [previous, next] = ['22222222-2222-4222-8222-222222222222', '33333333-3333-4333-8333-333333333333']
+const previous = '22222222-2222-4222-8222-222222222222'
+const next = '33333333-3333-4333-8333-333333333333'
 
 t.test('a changed secret_file of an ACL token declared in the config takes effect at the next reload', async t => {
   const file = path.join(temporaryDirectory(t), 'worker.token')

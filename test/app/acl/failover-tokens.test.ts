@@ -11,7 +11,9 @@ void t.test(
     await addPolicy(catalog, 'dns', 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }')
     const add = async (local: boolean, policies = [byName('dns')]) =>
       (await addToken(catalog, { local, policies })).secret
-    const [local, global, dns] = [await add(true), await add(false), await add(false)]
+    const local = await add(true)
+    const global = await add(false)
+    const dns = await add(false)
     const permissions = new TokenPermissions({
       state: catalog,
       datacenter: 'dc1',

@@ -10,7 +10,8 @@ void t.test('each run has its own private local credential, and removes only its
   const dataDir = temporaryDirectory(t)
   const file = path.join(dataDir, 'local-credential')
   const open = () => new LocalCredentialFile(dataDir, new RecordingLog())
-  const [earlier, current] = [open(), open()]
+  const earlier = open()
+  const current = open()
   t.not(current.secret, earlier.secret)
   await earlier.write()
   await current.write()

@@ -12,8 +12,10 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 function open(t: Test, catalog: Catalog, { dataDir = temporaryDirectory(t), hasNoRole = false } = {}) {
-  const [clock, log] = [new FakeClock(), new RecordingLog()]
-  const [guard, closers] = [new ClusterGuard({ isServer: true, clock, log }), new Closers(log)]
+  const clock = new FakeClock()
+  const log = new RecordingLog()
+  const guard = new ClusterGuard({ isServer: true, clock, log })
+  const closers = new Closers(log)
   t.teardown(() => closers.close())
   const settings = { dataDir, dev: false, hasNoRole }
   return { guard, dataDir, id: new ServerClusterId({ clock, log, closers, rpc: { guard }, settings }, catalog) }

@@ -56,7 +56,8 @@ void t.test('the role file has no auto-join entry, which may hold secrets, and w
 
 void t.test("another running agent's PID file is neither overwritten nor removed", async t => {
   const file = path.join(temporaryDirectory(t), 'pid')
-  const [program = '', other] = [process.argv[1], `${process.pid + 1}\n`]
+  const program = process.argv[1] ?? ''
+  const other = `${process.pid + 1}\n`
   let commandLine = ['node', program, 'agent']
   t.capture(platform.processes, 'commandLine', () => commandLine)
   const remove = writePidFile(file)

@@ -20,7 +20,8 @@ void t.test('an agent without a data directory writes no token, key or role into
     acl: { ...acl, enabled: true, tokenPersistence: 'all' },
     encryption: { ...encryption, encrypt: testKeys.one },
   })
-  const [previous, directory] = [process.cwd(), temporaryDirectory(t)]
+  const previous = process.cwd()
+  const directory = temporaryDirectory(t)
   process.chdir(directory)
   try {
     new PersistedTokens(settings).set('agent', 'secret', true)

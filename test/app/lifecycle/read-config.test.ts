@@ -60,7 +60,8 @@ for (const [what, damage] of Object.entries(damages))
       what === 'is a dangling link' ? needsSymlinks : {},
       async t => {
         const directory = temporaryDirectory(t)
-        const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
+        const file = path.join(directory, 'conf/agent.json')
+        const dataDir = path.join(directory, 'data')
         fs.mkdirSync(path.dirname(file))
         fs.writeFileSync(file, JSON.stringify({ data_dir: dataDir, log_level: 'WARN' }))
         t.intercept(process, 'env', {

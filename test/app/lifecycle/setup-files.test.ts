@@ -16,7 +16,9 @@ import { testKeys } from '../../support/identity.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-const [version, agent, init] = ['0-consul-version.json5', '00-agent.json5', '10-init.json5'] as const
+const version = '0-consul-version.json5'
+const agent = '00-agent.json5'
+const init = '10-init.json5'
 const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: uuid('a'), dns: uuid('b') } }
 const initSettings = { server: true, encrypt: testKeys.one, snapshots: { directory: '/backups' }, acl }
 
@@ -26,7 +28,8 @@ const retainedIn = ({ diagnostics }: ConfigLoad): readonly string[] =>
 /** A machine with the package's files and these. */
 function openMachine(t: Test, files: Readonly<Record<string, object>> = { [init]: initSettings }) {
   const root = temporaryDirectory(t)
-  const [conf, dataDir] = [path.join(root, 'conf'), path.join(root, 'data')]
+  const conf = path.join(root, 'conf')
+  const dataDir = path.join(root, 'data')
   for (const directory of [conf, dataDir]) fs.mkdirSync(directory)
   t.intercept(process, 'env', { value: { ...process.env, STATE_DIRECTORY: dataDir } })
   const write = (name: string, content: object | string): void => {

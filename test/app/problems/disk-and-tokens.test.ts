@@ -49,7 +49,8 @@ void t.test('a previous initial_management token is a problem until it is delete
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   const ids = (digit: string) => ({ accessor: uuid(`a${digit}`), secret: uuid(`5${digit}`) })
-  const [first, second] = [ids('1'), ids('2')]
+  const first = ids('1')
+  const second = ids('2')
   const problems = initialTokenProblems(catalog, second.secret)
   await catalog.execute(initializeAcls({ now: 0, initial: first }))
   await catalog.execute(cloneToken(first.accessor, '', ids('3'), 0))

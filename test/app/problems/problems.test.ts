@@ -31,7 +31,8 @@ const untilCodes = (agent: AgentProcess, ...codes: readonly string[]) =>
 
 void t.test('the API, CLI, web UI, metrics and systemd status list the same agent problems until fixed', async t => {
   const folder = temporaryDirectory(t)
-  const [notified, blocker] = [path.join(folder, 'notified'), path.join(folder, 'blocker')]
+  const notified = path.join(folder, 'notified')
+  const blocker = path.join(folder, 'blocker')
   fs.writeFileSync(path.join(folder, 'systemd-notify'), `#!/bin/sh\necho "$*" >> ${notified}\n`, { mode: 0o755 })
   fs.writeFileSync(blocker, '')
   const destination = path.join(blocker, 'lb.cfg')

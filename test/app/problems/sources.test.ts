@@ -72,7 +72,8 @@ void t.test('agent problems such as a stale cache or a full etcd are listed only
 })
 
 void t.test('etcd counts as unreachable after two seconds of failures, until any endpoint responds', async t => {
-  const [clock, log] = [new FakeClock(), new RecordingLog()]
+  const clock = new FakeClock()
+  const log = new RecordingLog()
   const failures = new EtcdFailures(clock, log)
   failures.observe('a', 'ECONNREFUSED')
   await clock.advance(2000)
@@ -87,7 +88,8 @@ void t.test('etcd counts as unreachable after two seconds of failures, until any
 void t.test('a certificate or CA is listed as an agent problem when it is about to expire or has expired', async t => {
   const day = 86_400_000
   // Both CAs expire in nine days.
-  const [own, other] = [testCa(), testCa('Other CA')]
+  const own = testCa()
+  const other = testCa('Other CA')
   const files = { caFile: 'ca', certFile: 'cert' }
   const after = (days: number, lifetime: number, ca: readonly string[] = []) =>
     named(expiriesOf({ ca, cert: own.sign('a', lifetime).cert }, files)(Date.now() + (days - 1) * day))

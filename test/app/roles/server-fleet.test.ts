@@ -7,11 +7,9 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 
 void t.test("a server's problem ages before the status is first requested", async t => {
-  const [{ catalog }, clock, problems] = [
-    await openCatalog(t),
-    new FakeClock(),
-    new ProblemList(new RecordingMetrics()),
-  ]
+  const { catalog } = await openCatalog(t)
+  const clock = new FakeClock()
+  const problems = new ProblemList(new RecordingMetrics())
   const ignore = (): void => undefined
   const deps = {
     nodeId: 'id',

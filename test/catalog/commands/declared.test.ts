@@ -154,7 +154,8 @@ void t.test('the API cannot change, rename or delete a declared node', async t =
 
 void t.test("files and the API do not change each other's prepared queries", async t => {
   const { catalog } = await setup(t)
-  const [ofApi, ofFile] = [queryData({ id: queryId(1), name: 'api' }), queryData({ id: queryId(2), name: 'file' })]
+  const ofApi = queryData({ id: queryId(1), name: 'api' })
+  const ofFile = queryData({ id: queryId(2), name: 'file' })
   await catalog.execute(createQuery(ofApi))
   await catalog.execute(putDeclaredQuery(ofFile, origin))
   t.equal(await outcomeOf(catalog, putDeclaredQuery({ ...ofFile, name: 'api' }, origin)), 'QUERY_NAME_TAKEN')

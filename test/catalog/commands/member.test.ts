@@ -25,7 +25,8 @@ import { agentInfo, serverInfo } from '../../cluster/membership/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { nodeData, openCatalog, outcomeOf, raceWith, serviceData, uuid } from '../samples.js'
 
-const [web, rival] = [agentInfo('web', '1'), agentInfo('web', '2')]
+const web = agentInfo('web', '1')
+const rival = agentInfo('web', '2')
 const serverService = serviceData({ id: 'consul', meta: { raft_version: '3' } })
 
 /** `arrive` leaves a member without a liveness marker, and `beat` gives it one. */
@@ -72,7 +73,8 @@ void t.test("an agent takes another's name only if that one has neither a marker
 
 void t.test("an agent gets a member's ID only if it replaces that one, and never a live server's", async t => {
   const { catalog, arrive, beat } = await setup(t)
-  const [clone, server] = [{ ...web, name: 'clone', address: '192.0.2.9' }, serverInfo('s1', 'a')]
+  const clone = { ...web, name: 'clone', address: '192.0.2.9' }
+  const server = serverInfo('s1', 'a')
   t.equal(await raceWith(catalog, arrive(clone), arrive(web)), 'CLUSTER_ID_IN_USE')
   t.equal(await outcomeOf(catalog, arrive(clone, { replaces: web })), true)
   await catalog.execute(memberLeft(web.id, hours(1)))

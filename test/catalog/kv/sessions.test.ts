@@ -198,11 +198,9 @@ void t.test('sessions, locks and lock delays survive a restart', async t => {
   await before.catalog.execute(kvAcquire(entry('held'), uuid('b')))
   await before.catalog.execute(kvPut({ key: 'binary', flags: 0xffff_ffff_ffff_ffffn, value: Buffer.from([0, 255, 1]) }))
   await before.catalog.execute(destroySession(uuid('a')))
-  const [held, binary, session] = [
-    before.catalog.kv.get('held'),
-    before.catalog.kv.get('binary'),
-    before.catalog.sessions.get(uuid('b')),
-  ]
+  const held = before.catalog.kv.get('held')
+  const binary = before.catalog.kv.get('binary')
+  const session = before.catalog.sessions.get(uuid('b'))
   before.catalog.close()
   await before.store.close()
 

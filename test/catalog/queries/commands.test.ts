@@ -99,7 +99,8 @@ void t.test('an invalid prepared query is rejected with the reason', async t => 
 
 void t.test("a prepared query's name is unique, and is released by a rename or deletion", async t => {
   const { catalog } = await openCatalog(t)
-  const [first, second] = [queryData({ id: queryId(1), name: 'Web' }), queryData({ id: queryId(2), name: 'api' })]
+  const first = queryData({ id: queryId(1), name: 'Web' })
+  const second = queryData({ id: queryId(2), name: 'api' })
   await catalog.execute(createQuery(first))
   await catalog.execute(createQuery(second))
   const taken = { message: "raft apply failed: name 'WEB' aliases an existing query name" }

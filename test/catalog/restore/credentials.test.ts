@@ -97,7 +97,8 @@ for (const [title, { removes = false, enrolls, oldIsValid = false }] of Object.e
   })
 
 void t.test('a removal also applies to a snapshot that has the machine under another name', async t => {
-  const [live, other] = [await openCluster(t), await openCluster(t)]
+  const live = await openCluster(t)
+  const other = await openCluster(t)
   await other.enroll(old)
   await live.remove({ ...old, node: 'renamed' })
   await live.restore(await other.save())
@@ -134,7 +135,8 @@ void t.test("the token that runs a restore is retained, but only for the cluster
 
 void t.test('a retained token has the same permissions after a restore', async t => {
   const { catalog, save, restore } = await openCluster(t)
-  const [wide, narrow] = ['acl = "write"', 'acl = "read"']
+  const wide = 'acl = "write"'
+  const narrow = 'acl = "read"'
   const edited = await addPolicy(catalog, 'edited', wide)
   const deleted = await addPolicy(catalog, 'deleted', wide)
   const twin = await addPolicy(catalog, 'twin', wide)
@@ -164,7 +166,8 @@ for (const publishes of [true, false])
     const snapshot = await save()
     const other = newMachine('s2')
     await addMember(catalog, other, true)
-    const [named, unnamed] = [await addToken(catalog, management), await addToken(catalog, management)]
+    const named = await addToken(catalog, management)
+    const unnamed = await addToken(catalog, management)
     if (publishes) await run(catalog, publishInitialToken(other.nodeId, named.secret))
     await restore(snapshot)
     t.strictSame(valid(named, unnamed), [true, !publishes])
@@ -185,7 +188,8 @@ void t.test('a snapshot without ACLs neither opens the bootstrap nor locks the o
 void t.test('revived tokens are reported by ID until they are deleted, or for a day', async t => {
   const { catalog, clock, save, restore, warnings } = await openCluster(t)
   const { accessor } = await addToken(catalog)
-  const [revoked, usedUp] = [await addJoinToken(catalog), await addJoinToken(catalog, { uses: 1 })]
+  const revoked = await addJoinToken(catalog)
+  const usedUp = await addJoinToken(catalog, { uses: 1 })
   const unusable = [await addJoinToken(catalog, { expirationTime: 1 }), await addJoinToken(catalog, { ca: 'previous' })]
   const snapshot = await save()
   await run(catalog, deleteToken(accessor, ''))
@@ -208,7 +212,8 @@ void t.test('a secondary datacenter restores only its local tokens', async t => 
   const deleted = [await addToken(catalog), await addToken(catalog, { local: true })]
   const snapshot = await save()
   for (const { accessor } of deleted) await run(catalog, deleteToken(accessor, ''))
-  const [replicated, policy] = [await addToken(catalog), await addPolicy(catalog, 'replicated')]
+  const replicated = await addToken(catalog)
+  const policy = await addPolicy(catalog, 'replicated')
   await restore(snapshot, { ...dc1, isSecondary: true })
   t.strictSame(valid(...deleted, replicated), [false, true, true])
   t.ok(catalog.policies.get(policy))
@@ -230,7 +235,8 @@ void t.test('after a total loss, the ACLs are those of the snapshot, without a w
 })
 
 void t.test('after a total loss, a newer snapshot replaces the enrollments and removals of an older one', async t => {
-  const [lost, rebuilt] = [await openCluster(t), await openCluster(t)]
+  const lost = await openCluster(t)
+  const rebuilt = await openCluster(t)
   await addMember(lost.catalog, newMachine('awaited'))
   await lost.enroll(newMachine('c2'))
   await lost.remove(old)
@@ -242,7 +248,8 @@ void t.test('after a total loss, a newer snapshot replaces the enrollments and r
 })
 
 void t.test("a snapshot of another cluster does not replace a member's credentials", async t => {
-  const [live, other] = [await openCluster(t), await openCluster(t)]
+  const live = await openCluster(t)
+  const other = await openCluster(t)
   const namesake = newMachine('c1')
   await live.enroll(old)
   await addMember(live.catalog, old)
@@ -259,7 +266,8 @@ void t.test('a restore names the policies that it brings back, and lists revived
   const { catalog, save, restore, warnings } = await openCluster(t)
   await addPolicy(catalog, 'unchanged')
   const gone = await addPolicy(catalog, 'gone')
-  const [plain, admin] = [await addToken(catalog), await addToken(catalog, management)]
+  const plain = await addToken(catalog)
+  const admin = await addToken(catalog, management)
   const snapshot = await save()
   await run(catalog, deletePolicy(gone))
   for (const { accessor } of [plain, admin]) await run(catalog, deleteToken(accessor, ''))
@@ -270,10 +278,12 @@ void t.test('a restore names the policies that it brings back, and lists revived
 })
 
 void t.test('a rebuilt server ends the tokens of the lost machine with its name, and adds no equal policy', async t => {
-  const [lost, rebuilt] = [await openCluster(t, ids(), 's2'), await openCluster(t)]
+  const lost = await openCluster(t, ids(), 's2')
+  const rebuilt = await openCluster(t)
   const machine = newMachine('s1')
   await lost.enroll(machine)
-  const [saved, twin] = [await addPolicy(lost.catalog, 'files'), await addPolicy(rebuilt.catalog, 'files')]
+  const saved = await addPolicy(lost.catalog, 'files')
+  const twin = await addPolicy(rebuilt.catalog, 'files')
   const { accessor } = await addToken(rebuilt.catalog, { binding, policies: [byId(twin)] })
   t.notMatch((await rebuilt.restore(await lost.save())).join(), 'is now named')
   t.strictSame([hasTokens(rebuilt.catalog, machine), rebuilt.catalog.tokens.get(accessor)?.policies], [false, [saved]])

@@ -15,7 +15,8 @@ import { hours } from '../../../src/lib/time/duration.js'
 import { agentInfo, serverInfo, uuid } from '../../cluster/membership/samples.js'
 import { kvData, openCatalog } from '../samples.js'
 
-const [c1, c2] = [agentInfo('c1', '1'), agentInfo('c2', '2', { ports: { raft: 0, lan: 9301, wan: 0 } })]
+const c1 = agentInfo('c1', '1')
+const c2 = agentInfo('c2', '2', { ports: { raft: 0, lan: 9301, wan: 0 } })
 
 async function clusterWith(t: Test, id: string, members: readonly AgentInfo[]): Promise<Catalog> {
   const { catalog } = await openCatalog(t)

@@ -33,7 +33,8 @@ async function lookUp(t: Test, bodyOf: (proof: string) => unknown, status = 200,
 
 t.test('the CLI reads only a credential file whose content the agent has proved to know', async t => {
   const directory = temporaryDirectory(t)
-  const [File, other] = [path.join(directory, 'local-credential'), path.join(directory, 'other')]
+  const File = path.join(directory, 'local-credential')
+  const other = path.join(directory, 'other')
   for (const one of [File, other]) fs.writeFileSync(one, `${secret}\n`)
   t.match(await lookUp(t, proof => ({ File, Proofs: [proof] })), { secret, target: { host: '127.0.0.1' } })
   t.equal(await lookUp(t, () => ({ File, Proofs: [secret] })), undefined)

@@ -8,7 +8,8 @@ const unchanged = { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\
 
 /** Imports these responses twice, and asserts that the second run writes nothing. */
 async function importTwice(t: Test, responses: Record<string, object | number>) {
-  const [from, to] = [await proxyOf(t, await startCluster(t), responses), await startCluster(t)]
+  const from = await proxyOf(t, await startCluster(t), responses)
+  const to = await startCluster(t)
   const { code, err } = await runImport(from, to)
   t.equal(code, 0, err)
   t.match(await runImport(from, to), unchanged)
@@ -107,7 +108,8 @@ void t.test('queries without a name and all kinds of config entries are reported
 })
 
 void t.test('binding rules that differ only in their description are written once', async t => {
-  const [from, to] = [await startCluster(t), await startCluster(t)]
+  const from = await startCluster(t)
+  const to = await startCluster(t)
   await from.ok('PUT', '/v1/acl/auth-method', { Name: 'ci', Type: 'jwt', Config: jwtConfig })
   for (const Description of ['a', 'b'])
     await from.ok('PUT', '/v1/acl/binding-rule', { AuthMethod: 'ci', BindType: 'role', BindName: 'app', Description })

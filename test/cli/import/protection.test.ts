@@ -46,7 +46,8 @@ const token = { AccessorID: 'accessor', SecretID: 'secret' }
 
 /** Imports a key and a token. Returns the paths written, and the error if there is one. */
 async function run(source: Cluster, destination: Cluster, allowUnprotected = false) {
-  const [from, to] = [fakeClient({ keys: ['db'], token, ...source }), fakeClient(destination)]
+  const from = fakeClient({ keys: ['db'], token, ...source })
+  const to = fakeClient(destination)
   const error = await importAll({ from, to } as unknown as ClusterPair, { isDryRun: false, allowUnprotected }).then(
     () => '',
     String,

@@ -78,10 +78,8 @@ void t.test('-prune retains what the destination has created, and what that depe
   await from.ok('PUT', '/v1/kv/both', 'theirs')
   await absent(from, to, '-prune')
   await from.ok('DELETE', '/v1/kv/both')
-  const [unknown, used] = [
-    'retained not recorded as imported',
-    'retained another object of the destination depends on it',
-  ]
+  const unknown = 'retained not recorded as imported'
+  const used = 'retained another object of the destination depends on it'
   t.strictSame(await absent(from, to, '-prune'), [
     `tokens ${own.AccessorID}: ${unknown}`,
     `roles app: ${used}`,
@@ -128,7 +126,8 @@ void t.test('-prune retains the token in use, and objects that were declared or 
 })
 
 void t.test('an object from several sources is deleted once the last of them has deleted it', async t => {
-  const [[first, second], to] = [await startPair(t), await startCluster(t)]
+  const [first, second] = await startPair(t)
+  const to = await startCluster(t)
   await first.ok('PUT', '/v1/kv/first', 'x')
   for (const from of [first, second]) {
     await from.ok('PUT', '/v1/kv/both', 'x')

@@ -176,7 +176,8 @@ async function failover(t: Test, open: Open): Promise<void> {
 
   const session = (name: string): Promise<string> =>
     newSession(agent, { Name: `main-${name}`, TTL: '15.0s', Behavior: 'delete', LockDelay: '0.001s' })
-  const [a, b] = [await session('a'), await session('b')]
+  const a = await session('a')
+  const b = await session('b')
   t.equal(await put(agent, 'service/main/initialize?cas=0', ''), true)
   t.equal(await put(agent, 'service/main/initialize?cas=0', ''), false, 'only one member initializes')
   for (const [name, id] of [

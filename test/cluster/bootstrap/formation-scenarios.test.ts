@@ -51,7 +51,8 @@ t.test('three servers that know each other form one cluster, and a fourth joins 
 
 t.test('fewer servers than bootstrap_expect do not bootstrap, and log that they are waiting', async t => {
   const world = new MemoryServers()
-  const [one, two] = [world.make().start(), world.make().start()]
+  const one = world.make().start()
+  const two = world.make().start()
   await world.settle(one.formation.join([two.host]))
   await world.clock.advance(90_000)
   t.strictSame([one.phase, two.phase, clusters(world)], ['waiting', 'waiting', 0])
@@ -61,7 +62,8 @@ t.test('fewer servers than bootstrap_expect do not bootstrap, and log that they 
 t.test('two halves of a partitioned set of servers do not bootstrap two clusters', async t => {
   const world = new MemoryServers()
   const all = Array.from({ length: 6 }, () => world.make().start())
-  const [west, east] = [all.slice(0, 3), all.slice(3)]
+  const west = all.slice(0, 3)
+  const east = all.slice(3)
   for (const one of west) for (const other of east) world.network.cut(one.host, other.host)
   // Each group knows of the other, and by itself has the three servers that bootstrap_expect requires.
   for (const group of [west, east])
@@ -295,7 +297,8 @@ t.test(
     const world = new MemoryServers()
     let attempts = 0
     let done = 0
-    const [one, two] = [world.make({ expect: 2 }).start(), world.make({ expect: 2 })]
+    const one = world.make({ expect: 2 }).start()
+    const two = world.make({ expect: 2 })
     two.start({
       singleServerCatalog: previousCatalog({
         read: () =>

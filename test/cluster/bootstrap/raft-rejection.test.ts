@@ -38,7 +38,9 @@ async function remove(catalog: Catalog, node: string): Promise<void> {
 
 void t.test('a removal bars a machine until it enrolls again, whatever happens to its name', async t => {
   const { catalog } = await openCatalog(t)
-  const [first, second, third] = [newMachine('s1'), newMachine('S1'), newMachine('s1')]
+  const first = newMachine('s1')
+  const second = newMachine('S1')
+  const third = newMachine('s1')
   await addMember(catalog, first, true)
   await remove(catalog, 's1')
   t.match(decide(catalog, first), 'was removed')
@@ -85,8 +87,10 @@ void t.test('a machine whose ID is not on record is recognized by its deleted ag
 
 void t.test('a server that would be rejected as a member is not admitted', async t => {
   const { catalog } = await openCatalog(t)
-  const [member, address] = [newMachine('s1'), '192.0.2.9']
-  const [namesake, clone] = [newMachine('s1'), { ...member, node: 's2', address }]
+  const member = newMachine('s1')
+  const address = '192.0.2.9'
+  const namesake = newMachine('s1')
+  const clone = { ...member, node: 's2', address }
   await addMember(catalog, member, true)
   for (const same of [member, { ...member, address }, { ...member, node: 's2' }])
     t.equal(decide(catalog, same), 'admitted')

@@ -410,10 +410,12 @@ void t.test('a client agent forwards a prepared query to a server; an unknown na
 })
 
 void t.test('a client agent repeats auto-join when its known servers are stale or have been replaced', async t => {
-  const [stale, s1] = [await startServer(t, 's9'), await startServer(t)]
+  const stale = await startServer(t, 's9')
+  const s1 = await startServer(t)
   const known = [stale.self()]
   await stale.stop()
-  const [clock, script] = [new FakeClock(), scriptEntry(t, `echo ${s1.address}`)]
+  const clock = new FakeClock()
+  const script = scriptEntry(t, `echo ${s1.address}`)
   const c1 = await startClient(t, { known, clock, autoJoin: newAutoJoin(t, [script.entry], { clock }) })
   const reaches = (name: string) =>
     until(`the client agent connects to ${name}`, async () => {

@@ -34,9 +34,12 @@ async function startPeer(t: Test, name: string, id: string | undefined, servers?
 
 /** A client agent of cluster `a`, and a server of that cluster and of cluster `b`. */
 async function setUp(t: Test) {
-  const [own, other, log] = [await startPeer(t, 'a1', 'a'), await startPeer(t, 'b1', 'b'), new RecordingLog()]
+  const own = await startPeer(t, 'a1', 'a')
+  const other = await startPeer(t, 'b1', 'b')
+  const log = new RecordingLog()
   const guard = new ClusterGuard({ isServer: false, clock, log })
-  const [rpc, agentRpc] = [createRpcClient({ clock, guard }), createRpcClient({ clock, guard })]
+  const rpc = createRpcClient({ clock, guard })
+  const agentRpc = createRpcClient({ clock, guard })
   const pool = new ServerPool({ agentId: 'c', initial: [own.info], rpc, clock, random: newRandom(), log })
   guard.setSource(() => pool.clusterId)
   t.teardown(() => {

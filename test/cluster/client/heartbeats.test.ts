@@ -27,7 +27,9 @@ t.test('a changed report is sent early, but neither in a flood nor during a retr
   }
   void sender.start()
   await sentWithin(2000)
-  const [a, b, c] = [{ running: 'a' }, { running: 'b' }, { running: 'c' }]
+  const a = { running: 'a' }
+  const b = { running: 'b' }
+  const c = { running: 'c' }
   sender.reportSoon([a])
   t.strictSame(await sentWithin(50), [[a]])
   sender.reportSoon([b])

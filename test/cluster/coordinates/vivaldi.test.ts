@@ -24,7 +24,8 @@ function settle(
   for (let round = 0; round < rounds; round++) {
     for (let one = 0; one < machines; one++) {
       const other = (one + 1 + Math.floor(random() * (machines - 1))) % machines
-      const [own, theirs] = [states[one], states[other]]
+      const own = states[one]
+      const theirs = states[other]
       if (own === undefined || theirs === undefined) continue
       states[one] = applyMeasurement(own, theirs.coordinate, measure(one, other), random) ?? own
     }

@@ -77,7 +77,8 @@ async function send(port: number, bytes: string | Uint8Array): Promise<string> {
 void t.test('a client agent gets the join key, a server the encryption key, and the log no secret', async t => {
   const { handler, requestFor, log } = await openHandler(t)
   const { lan } = await listen(t, handler, testIdentity())
-  const [client, server] = [await requestFor('c1'), await requestFor('s2', true)]
+  const client = await requestFor('c1')
+  const server = await requestFor('s2', true)
   t.strictSame(await enrollAt(client, lan), { ...settings, key: key.joinKey, servers: [], address: '127.0.0.1' })
   t.equal((await enrollAt(server, lan)).key, testKeys.one)
   t.match(await failure(enrollAt({ ...client, server: true }, lan)), { code: 'JOIN_TOKEN_UNKNOWN' })
@@ -105,7 +106,8 @@ void t.test('a machine sends nothing until the certificate proves a server of it
     const { lan } = await listen(t, record, identity)
     t.match(await failure(enrollAt(request, lan)), { code: 'ENROLL_FAILED', message }, title)
   }
-  const [other, own] = [await listen(t, record, impostors[0][1]), await listen(t, handler, testIdentity())]
+  const other = await listen(t, record, impostors[0][1])
+  const own = await listen(t, handler, testIdentity())
   t.equal((await enrollAt(request, other.lan, own.lan)).key, key.joinKey, 'it goes on to the next address')
   t.strictSame(received, [])
 })

@@ -8,11 +8,13 @@ import { testIdentity, testKeys } from '../../support/identity.js'
 import { agentInfo, fakeRpcServer, pass, serverInfo } from '../membership/samples.js'
 
 const { one, other } = testKeys
-const [self, client] = [serverInfo('s1', 'a'), agentInfo('c1', 'c')]
+const self = serverInfo('s1', 'a')
+const client = agentInfo('c1', 'c')
 
 /** A server with these keys, and a client agent that has the first one. */
 function openCluster(keys: readonly string[], verifyOutgoing = true) {
-  const [{ keyring }, { keyring: ofClient }] = [testIdentity({ keys }), testIdentity({ keys: keys.slice(0, 1) })]
+  const { keyring } = testIdentity({ keys })
+  const { keyring: ofClient } = testIdentity({ keys: keys.slice(0, 1) })
   const sent: unknown[] = []
   const call = (_address: string, _method: string, change: KeyChange | undefined): Promise<unknown> => {
     sent.push(change)

@@ -166,7 +166,8 @@ void t.test('of two first heartbeats with one ID that arrive together, only one 
 
 void t.test('an agent cannot replace another one than the server has found to be stopped', async t => {
   const { catalog, owner } = await withOriginal(t)
-  const [info, replaces] = [agentInfo('c9', 'c1'), agentInfo('earlier', 'c1')]
+  const info = agentInfo('c9', 'c1')
+  const replaces = agentInfo('earlier', 'c1')
   await t.rejects(catalog.execute(memberAlive({ info, tags: {}, replaces })), { code: 'CLUSTER_ID_IN_USE' })
   t.equal(owner(), original)
 })

@@ -129,7 +129,8 @@ void t.test('the members and the catalog track a client agent as it joins, fails
 void t.test('a failed member and its node are reaped after reconnect_timeout, unless it returns first', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'), { reconnectTimeout: hours(1) })
   const { catalog, clock, membership } = server
-  const [c1, c2] = [client(server, 'c1', 'c'), client(server, 'c2', 'd')]
+  const c1 = client(server, 'c1', 'c')
+  const c2 = client(server, 'c2', 'd')
   await Promise.all([c1.beat(), c2.beat()])
   c1.stop()
   c2.stop()
@@ -150,7 +151,9 @@ void t.test('a failed member and its node are reaped after reconnect_timeout, un
 void t.test('force-leave marks a failed member as left or prunes it, and a live member refutes it', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, clock, calls, membership } = server
-  const [c1, c2, c3] = [client(server, 'c1', 'c'), client(server, 'c2', 'd'), client(server, 'c3', 'e')]
+  const c1 = client(server, 'c1', 'c')
+  const c2 = client(server, 'c2', 'd')
+  const c3 = client(server, 'c3', 'e')
   await Promise.all([c1.beat(), c2.beat(), c3.beat()])
   c1.stop()
   c2.stop()

@@ -158,7 +158,8 @@ void t.test('an agent presents its renewed TLS certificate on the next RPC conne
 void t.test(
   'a client agent without certificate files authenticates with its encryption key if the server allows it',
   async t => {
-    const [one, other] = [testKeys.one, testKeys.other]
+    const one = testKeys.one
+    const other = testKeys.other
     const client = agent(t, { key: one, kind: 'client', incoming: false, auto: { tls: true } })
     t.equal(
       await callAs(client, (await listen(t, agent(t, { ...server, key: one, auto: { allowTls: true } }))).lan),

@@ -13,7 +13,9 @@ import { testRpcServer } from '../../support/rpc-server.js'
 import { noRequirements } from '../../support/rpc-without-acls.js'
 
 async function startAgent(t: Test, id: string | undefined, isServer = true) {
-  const [clock, log, served] = [new FakeClock(), new RecordingLog(), [] as string[]]
+  const clock = new FakeClock()
+  const log = new RecordingLog()
+  const served = [] as string[]
   const guard = new ClusterGuard({ isServer, clock, log })
   guard.setSource(() => id)
   const server = testRpcServer({ guard, wan: { bind: '127.0.0.1', port: 0, allowed: [] } })
@@ -41,7 +43,8 @@ for (const [name, callerId, peerId, isServer, isServed] of [
   ['a server that has no cluster yet rejects a caller that has one', 'a', undefined, true, false],
 ] as const) {
   void t.test(name, async t => {
-    const [caller, peer] = [await startAgent(t, callerId), await startAgent(t, peerId, isServer)]
+    const caller = await startAgent(t, callerId)
+    const peer = await startAgent(t, peerId, isServer)
     const outcome = await caller.client.call(peer.lan, 'test/call', {}).then(() => 'served', wasNotSent)
     t.strictSame([outcome, peer.served.length], isServed ? ['served', 1] : [true, 0])
     t.equal(caller.guard.problems().length, Number(!isServed && peerId !== undefined))
@@ -49,7 +52,8 @@ for (const [name, callerId, peerId, isServer, isServed] of [
 }
 
 void t.test('an address of another cluster is unreachable, and is reported while it is tried', async t => {
-  const [{ client, guard, log, clock }, other] = [await startAgent(t, 'a'), await startAgent(t, 'b')]
+  const { client, guard, log, clock } = await startAgent(t, 'a')
+  const other = await startAgent(t, 'b')
   const { signal } = new AbortController()
   const error = { code: 'CLUSTER_UNREACHABLE', message: /belongs to another cluster \(b\)/ }
   await t.rejects(
@@ -65,7 +69,8 @@ void t.test('an address of another cluster is unreachable, and is reported while
 })
 
 void t.test('a join and a call to the WAN port reach another cluster', async t => {
-  const [{ client }, other] = [await startAgent(t, 'a'), await startAgent(t, 'b')]
+  const { client } = await startAgent(t, 'a')
+  const other = await startAgent(t, 'b')
   const ids: unknown[] = []
   t.equal(await client.call(other.lan, 'test/call', {}, { anyCluster: true, onClusterId: id => ids.push(id) }), 1)
   t.strictSame(ids, ['b'])
@@ -73,7 +78,8 @@ void t.test('a join and a call to the WAN port reach another cluster', async t =
 })
 
 void t.test('a pinned WAN address reaches only its cluster, and is reported until it does', async t => {
-  const [{ client, guard }, other] = [await startAgent(t, 'a'), await startAgent(t, 'a')]
+  const { client, guard } = await startAgent(t, 'a')
+  const other = await startAgent(t, 'a')
   const pinned = pinAddress(other.wan, 'b')
   const message = `cannot reach ${other.wan}: the agent at this address belongs to another cluster (a)`
   await t.rejects(client.call(pinned, 'test/call', {}), { message })
@@ -85,7 +91,9 @@ void t.test('a pinned WAN address reaches only its cluster, and is reported unti
 
 for (const isBuffered of [false, true]) {
   void t.test(`${isBuffered ? 'a buffered' : 'a streamed'} write skips a server of another cluster`, async t => {
-    const [{ client }, other, own] = [await startAgent(t, 'a'), await startAgent(t, 'b'), await startAgent(t, 'a')]
+    const { client } = await startAgent(t, 'a')
+    const other = await startAgent(t, 'b')
+    const own = await startAgent(t, 'a')
     const route = upstreamRoute(client, { addresses: () => [other.lan, own.lan] })
     const front = http.createServer((request, response) => {
       if (isBuffered) void text(request).then(body => route.proxy(request, response, { body: Buffer.from(body) }))

@@ -6,7 +6,9 @@ import { deferred } from '../../../src/lib/async/deferred.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 
 void t.test('a server that holds lookups serves its other RPCs, and the lookups afterwards', async t => {
-  const [server, client, registered] = [testRpcServer({}), createRpcClient({ clock: systemClock }), deferred()]
+  const server = testRpcServer({})
+  const client = createRpcClient({ clock: systemClock })
+  const registered = deferred()
   let state = 'previous'
   server.holdLookups(registered.promise)
   server.handle('test/lookup', { ...openToAgents, isLookup: true }, async () => state)

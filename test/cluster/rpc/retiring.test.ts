@@ -98,7 +98,8 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
 })
 
 void t.test('a read that a stopping agent has not finished is repeated on another agent', async t => {
-  const [one, two] = [await open(t, 'one'), await open(t, 'two')]
+  const one = await open(t, 'one')
+  const two = await open(t, 'two')
   two.release()
   const client = createRpcClient({ clock })
   t.teardown(() => {

@@ -156,7 +156,8 @@ void t.test('an agent with a wrong or missing encryption key, or a skewed clock,
 })
 
 void t.test('the cluster port closes plaintext, silent and untrusted connections without flooding the log', async t => {
-  const [{ lan, log, server }, impatient] = [await open(t, testIdentity(), 600_000), await open(t, testIdentity(), 200)]
+  const { lan, log, server } = await open(t, testIdentity(), 600_000)
+  const impatient = await open(t, testIdentity(), 200)
   const { lan: port } = server.ports
   const ended = (bytes: string, to = port): Promise<Buffer> =>
     new Promise((resolve, reject) => {
@@ -239,7 +240,8 @@ void t.test('RPCs continue during a key rotation, and connections that use a rem
   }
   const called = testIdentity()
   const { server, lan } = await open(t, called, 5000, clock)
-  const [soon, never] = [deferred(), deferred()]
+  const soon = deferred()
+  const never = deferred()
   server.handle('test/soon', noRequirements, () => soon.promise)
   server.handle('test/never', noRequirements, () => never.promise)
   const caller = testIdentity()
@@ -289,7 +291,8 @@ for (const [user, calledKey, callerKey] of [
     const using = (key: string) => testIdentity({ keys: [...new Set([key, testKeys.one, testKeys.other])] })
     const called = using(calledKey)
     const { server, lan } = await open(t, called, 60_000, clock)
-    const [started, finished] = [deferred(), deferred()]
+    const started = deferred()
+    const finished = deferred()
     server.handle('test/slow', noRequirements, () => {
       started.resolve()
       return finished.promise

@@ -6,7 +6,8 @@ import { alive, datacenters, memberStatuses, type TestDatacenter } from './datac
 /** A clone of `w1` has joined `e1` before its own cluster rejected it. */
 async function rejectedClone(t: Test) {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1] = [await east.start('e1'), await west.start('w1')]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
   await w1.wan.join([e1.address])
   const clock = new FakeClock()
   let isRejected = false

@@ -68,7 +68,8 @@ export class TestDatacenter {
     const listen = { bind: this.host, port, allowed: [] }
     const access = new RpcAccess({ aclsEnabled: true, key: { isKnown: true, verify: () => false } })
     const { clusterId } = this
-    const [guard, wanGuard] = [createGuard(clusterId, log), createGuard(undefined, log)]
+    const guard = createGuard(clusterId, log)
+    const wanGuard = createGuard(undefined, log)
     const rpc = testRpcServer({
       ...(clusterId !== undefined && { guard }),
       lan: { ...listen, port: 0 },

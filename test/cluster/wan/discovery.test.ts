@@ -34,7 +34,8 @@ async function federation(t: Test, secondary: Options = {}) {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const startPrimary = (name: string, options: Options = {}) =>
     east.start(name, { rules: true, token: () => secrets.east, ...options })
-  const [e1, e2] = [await startPrimary('e1'), await startPrimary('e2')]
+  const e1 = await startPrimary('e1')
+  const e2 = await startPrimary('e2')
   const w1 = await west.start('w1', { rules: true, token: () => secrets.replication, ...secondary })
   for (const server of [e1, w1]) await createTokens(server)
   await waitForMembers(e1, ...alive('e1.east', 'e2.east'))

@@ -8,7 +8,8 @@ import { alive, datacenters, memberStatuses, TestDatacenter, waitForMembers, typ
 /** Two federated datacenters. `reuse` stops a server, and gives its address to a server of a new cluster. */
 async function federation(t: Test) {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1] = [await east.start('e1'), await west.start('w1')]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
   await e1.wan.join([w1.address])
   await until('the server is persisted', () => e1.catalog.wanServers.all().length === 1)
   const reuse = async (server: TestServer, datacenter: string, overrides: { clusterId?: string | undefined } = {}) => {
@@ -89,7 +90,8 @@ const info = {
 } as const
 
 void t.test('a report from an earlier release does not erase the cluster ID of a failed server', async t => {
-  const [known, clusterId] = [new KnownServers(), randomUUID()]
+  const known = new KnownServers()
+  const clusterId = randomUUID()
   known.applyUpdate({ ...info, clusterId }, 'first-hand', 0)
   for (const server of known.all()) known.setStatus(server, 'failed', 0)
   t.equal(known.applyUpdate(info, 'store', 0), 'same')

@@ -22,8 +22,10 @@ void t.test('a WAN join makes all servers of all datacenters known to each other
     TestDatacenter,
     TestDatacenter,
   ]
-  const [e1, e2] = [await east.start('e1'), await east.start('e2')]
-  const [w1, w2] = [await west.start('w1'), await west.start('w2')]
+  const e1 = await east.start('e1')
+  const e2 = await east.start('e2')
+  const w1 = await west.start('w1')
+  const w2 = await west.start('w2')
   const s1 = await south.start('s1')
   await waitForMembers(e1, ...alive('e1.east', 'e2.east'))
   t.strictSame(e1.wan.datacenters(), ['east'])
@@ -59,7 +61,8 @@ void t.test('a WAN join makes all servers of all datacenters known to each other
 
 void t.test('a WAN join fails for a duplicate datacenter name, a bad address or a disabled WAN port', async t => {
   const [east, twin] = datacenters(t, 'east', 'East') as [TestDatacenter, TestDatacenter]
-  const [e1, stranger] = [await east.start('e1'), await twin.start('e9')]
+  const e1 = await east.start('e1')
+  const stranger = await twin.start('e9')
   await t.rejects(stranger.wan.join([e1.address]), {
     code: 'CLUSTER_JOIN_FAILED',
     message: /belongs to a different datacenter that is also named 'East'/,
@@ -136,7 +139,9 @@ async function gateway(t: Test, server: TestServer, datacenter: string): Promise
 
 void t.test('requests to another datacenter are routed to one of its live servers', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1, w2] = [await east.start('e1'), await west.start('w1'), await west.start('w2')]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
+  const w2 = await west.start('w2')
   const sendRequest = await gateway(t, e1, 'WEST')
   t.equal(await sendRequest(), 'not known')
   await e1.wan.join([w1.address])
@@ -176,16 +181,12 @@ void t.test('requests to another datacenter are routed to one of its live server
 
 void t.test('a WAN server that leaves or is force-left is removed from the members and the catalog', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, e2] = [
-    await east.start('e1', { reconnectTimeout: seconds(60) }),
-    await east.start('e2', { reconnectTimeout: seconds(60) }),
-  ]
+  const e1 = await east.start('e1', { reconnectTimeout: seconds(60) })
+  const e2 = await east.start('e2', { reconnectTimeout: seconds(60) })
   // w2 has no running timers, so its leave cannot overtake a list of servers that it has sent.
-  const [w1, w2, w3] = [
-    await west.start('w1'),
-    await west.start('w2', { clock: new FakeClock() }),
-    await west.start('w3'),
-  ]
+  const w1 = await west.start('w1')
+  const w2 = await west.start('w2', { clock: new FakeClock() })
+  const w3 = await west.start('w3')
   await w1.wan.join([e1.address])
   await w2.wan.join([e1.address, e2.address])
   for (const server of [e1, e2])
@@ -213,7 +214,8 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
 
 void t.test('a ping that arrives after the leave of its sender does not make that server a member again', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1] = [await east.start('e1'), await west.start('w1', { clock: new FakeClock() })]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1', { clock: new FakeClock() })
   await w1.wan.join([e1.address])
   const self = w1.info()
   await w1.leave()
@@ -226,7 +228,8 @@ void t.test('a ping that arrives after the leave of its sender does not make tha
 
 void t.test('the catalog record of a live WAN server is written again if it expires', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1] = [await east.start('e1'), await west.start('w1')]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
   await e1.wan.join([w1.address])
   await until('the record is written', () => e1.catalog.wanServers.all().length === 1)
   await east.store.commit({ when: [], then: [{ kind: 'delete', key: `wan/west/${w1.info().id}` }] })
@@ -249,7 +252,8 @@ const plain: ServiceQuery = {
 
 void t.test("a prepared query sent to another datacenter returns that datacenter's passing instances", async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, w1] = [await east.start('e1'), await west.start('w1')]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
   await e1.wan.join([w1.address])
   await waitForMembers(e1, ...alive('e1.east', 'w1.west'))
   for (const [node, status] of [
@@ -284,7 +288,9 @@ void t.test("a prepared query sent to another datacenter returns that datacenter
 
 void t.test('WAN-joined servers measure network coordinates and list them by datacenter', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
-  const [e1, e2, w1] = [await east.start('e1'), await east.start('e2'), await west.start('w1')]
+  const e1 = await east.start('e1')
+  const e2 = await east.start('e2')
+  const w1 = await west.start('w1')
   t.match(e1.wan.coordinates()[0], { datacenter: 'east', servers: [{ node: 'e1', coordinate: { error: 1.5 } }] })
   await e1.wan.join([w1.address])
   const coordinates = await until('all coordinates are known and some are measured', () => {

@@ -140,7 +140,8 @@ void t.test('the search for secrets does not read the start of an argument again
     findSecrets(text, { path: ['checks', 0, 'args', 0], preceding: [], serviceId: 'web' })
     return process.cpuUsage(before).user
   }
-  const [word, secrets] = ['a'.repeat(500_000), ' key=a '.repeat(5000)]
+  const word = 'a'.repeat(500_000)
+  const secrets = ' key=a '.repeat(5000)
   t.ok(costOf(word + secrets) < 15 * costOf(secrets + word))
 })
 

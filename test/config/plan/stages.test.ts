@@ -13,7 +13,8 @@ const hostsOf = (fleet: Fleet): readonly HostChanges[] =>
   Object.entries(fleet).map(([host, text]) => {
     const words = text.split(' ')
     const marked = (mark: string) => words.filter(word => word.startsWith(mark)).map(word => word.slice(1))
-    const [gains, losses] = [marked('+'), marked('-')]
+    const gains = marked('+')
+    const losses = marked('-')
     const edits = [...gains, ...marked('~')]
     return { host, edits, removals: losses, gains, losses, changesData: words.includes('data') }
   })

@@ -17,7 +17,8 @@ t.test('a reload renders a template again if its output file was deleted or over
 })
 
 t.test("after a reload fixes a template's token, data filtered under the old token is never rendered", async t => {
-  const [before, after] = [new Rig(t).api, new Rig(t).api]
+  const before = new Rig(t).api
+  const after = new Rig(t).api
   let api = before
   let writes = 0
   const rig = new Rig(t, {

@@ -32,7 +32,8 @@ const reduce = (declared: AclObject, ...facts: Parameters<typeof factsOf>) =>
   withoutRevoked([declared], factsOf(...facts))
 
 void t.test("a leader's old files do not bring back a join token's revoked secret", async t => {
-  const [revoked, rotated] = [[contentOf(joinToken)], { ...joinToken, secret: 'new' }]
+  const revoked = [contentOf(joinToken)]
+  const rotated = { ...joinToken, secret: 'new' }
   t.strictSame(reduce(joinToken, []), [joinToken])
   t.strictSame(reduce(joinToken, revoked), [])
   t.strictSame(reduce(joinToken, revoked, [rotated], false), [rotated], 'files that never had the new secret')

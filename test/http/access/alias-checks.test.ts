@@ -7,10 +7,8 @@ void t.test('an alias check of an unknown service (or node) needs read access to
     const headers = { 'X-Consul-Token': await holder(`service "api" { policy = "write" } ${rules}`) }
     return (await put('/v1/agent/check/register', { Name: 'new', ServiceID: 'api-1', ...mirrored }, { headers })).status
   }
-  const [canReadServices, canReadNodes] = [
-    'service_prefix "" { policy = "read" }',
-    'node_prefix "" { policy = "read" }',
-  ]
+  const canReadServices = 'service_prefix "" { policy = "read" }'
+  const canReadNodes = 'node_prefix "" { policy = "read" }'
   t.equal(await register('', { AliasService: 'later' }), 403)
   // AliasService is an ID, so a rule for that service name does not cover it.
   t.equal(await register('service "later" { policy = "read" }', { AliasService: 'later' }), 403)

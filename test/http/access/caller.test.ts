@@ -71,7 +71,8 @@ t.test(
   'the HTTP response cache is keyed by ACL token, and bypassed for a duplicate, unknown or unresolved token',
   async t => {
     const { callers, resolve } = setup()
-    const [a, b] = ['key:read:a', 'key:read:b']
+    const a = 'key:read:a'
+    const b = 'key:read:b'
     for (const [headers, secret] of [
       [['Host', 'x'], 'default'],
       [['X-Other-Header', a, 'Cache-Control', `Bearer ${a}`], 'default'],
@@ -95,7 +96,8 @@ t.test(
 
 t.test('the ACL tokens of open streaming responses are resolved again every 2 s, once per token', async t => {
   const { callers, resolve, refreshed } = setup()
-  const [clock, ended] = [new FakeClock(), new LightSignal()]
+  const clock = new FakeClock()
+  const ended = new LightSignal()
   const revocations = new Revocations({} as never, callers, clock)
   const streams = ['a', 'a', 'b'].map(secret => revocations.refreshUntil(resolve(secret), ended))
   await clock.advance(4000)

@@ -131,7 +131,8 @@ void t.test('a profile is not returned to a token that is deleted while it runs'
 void t.test('a snapshot is not saved for a token that is deleted while its request is queued', async t => {
   const world = await startWorld(t)
   const { headers, revoke } = await revocable(world)
-  const [started, released] = [deferred(), deferred()]
+  const started = deferred()
+  const released = deferred()
   const save = world.catalog.save.bind(world.catalog)
   world.catalog.save = async options => {
     started.resolve()

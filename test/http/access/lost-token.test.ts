@@ -7,7 +7,8 @@ const paths = ['/v1/kv/app/key', '/v1/health/service/web', '/v1/session/list', '
 void t.test('deleting an ACL token ends its blocking queries with 403, but not those of other tokens', async t => {
   const { catalog, get, put, holder, metrics } = await startWorld(t)
   const rules = ['agent', 'key', 'service'].map(word => `${word}_prefix "" { policy = "read" }`).join(' ')
-  const [lost, valid] = [await holder(rules), await holder(rules)]
+  const lost = await holder(rules)
+  const valid = await holder(rules)
   const asManager = { headers: { 'X-Consul-Token': ids.manager } }
   const accessor = catalog.tokens.withSecret(lost)?.accessor ?? ''
   const wait = async (secret: string, path: string): Promise<number> => {

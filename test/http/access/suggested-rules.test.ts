@@ -17,7 +17,8 @@ async function send(world: World, request: string, rules: readonly string[], bod
   }
   const reply = await world.get(target, { method, headers, body })
   const hint = String(reply.headers['x-muster-hint'] ?? '')
-  const [added, removed] = [rulesIn(hint, /; add (.*?) to one of/g), rulesIn(hint, /and remove (.*?), which/g)]
+  const added = rulesIn(hint, /; add (.*?) to one of/g)
+  const removed = rulesIn(hint, /and remove (.*?), which/g)
   return { ...reply, hint, added, fixed: [...rules.filter(rule => !removed.includes(rule)), ...added] }
 }
 
@@ -47,7 +48,8 @@ void t.test('every route that denies a request suggests only rules that the requ
 
 void t.test('an empty list suggests the rules for what was requested, and they reveal it', async t => {
   const world = await startWorld(t)
-  const [service, node] = [['service:read web', 'node:read *'], ['node:read box']]
+  const service = ['service:read web', 'node:read *']
+  const node = ['node:read box']
   for (const [path, permissions] of Object.entries({
     'kv/app/?recurse': ['key:read app/*'],
     'kv/app/?keys': ['key:read app/*'],

@@ -45,7 +45,8 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
   }
   await run(catalog, createLoginToken(login, login, now))
   const policy = await addPolicy(catalog, 'ops')
-  const [local, global] = [await addToken(catalog, { local: true }), await addToken(catalog)]
+  const local = await addToken(catalog, { local: true })
+  const global = await addToken(catalog)
   const send = async (request: string, token = secret) => {
     const [method = '', path = '', ...body] = request.split(' ')
     const reply = await served.get(`/v1/acl/${path}`, {

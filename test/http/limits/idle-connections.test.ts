@@ -22,7 +22,10 @@ for (const scheme of ['HTTP', 'HTTPS'])
       clock.stall(10)
       return Object.assign(socket, { isServed: String(reply).startsWith('HTTP/1.1 200') })
     }
-    const [watching, sending, reused, oldest] = [await open(), await open(), await open(), await open()]
+    const watching = await open()
+    const sending = await open()
+    const reused = await open()
+    const oldest = await open()
     t.notOk((await open()).isServed, 'none has been idle for a second')
     watching.write(get('/v1/kv/a?index=1'))
     await until('the query waits', () => metrics.values.get('http.blocked_queries') === 1)

@@ -7,7 +7,8 @@ import { FakeClock } from '../../support/fake-clock.js'
 function throttled(endsAtOnce: (number: number) => boolean): number {
   const clock = new FakeClock()
   const guard = new FloodGuard({ clock, dnsQueries: () => 0 })
-  const [agent, other] = [{ remoteAddress: '192.0.2.1' }, { remoteAddress: '192.0.2.2' }]
+  const agent = { remoteAddress: '192.0.2.1' }
+  const other = { remoteAddress: '192.0.2.2' }
   const send = (socket: object, url: string, ends: boolean): void => {
     const response = new EventEmitter()
     guard.admit(

@@ -37,7 +37,7 @@ void t.test('a prepared query reads back as written, with defaults for omitted f
   const served = await serve(t)
   t.equal((await served.get('/v1/query')).body, '[]')
   const id = await post(served, { name: 'plain', SERVICE: { service: 'web' } })
-  const [index] = [served.catalog.revision]
+  const index = served.catalog.revision
   const shown = {
     ID: id,
     Name: 'plain',

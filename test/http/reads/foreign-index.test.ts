@@ -30,7 +30,8 @@ void t.test('a query with an index from another history waits, and ends at the n
 void t.test('a follower that lags catches up before it takes an index for a foreign one', async t => {
   const clock = new FakeClock()
   const waitFor = (reached: number | undefined) => {
-    const [catalog, topic] = [{ revision: revision(10) }, { name: 'web', index: revision(5) }]
+    const catalog = { revision: revision(10) }
+    const topic = { name: 'web', index: revision(5) }
     const catchUp = async () => {
       if (reached === undefined) await new Promise(() => undefined)
       Object.assign(catalog, { revision: reached })

@@ -91,7 +91,9 @@ const letters = (length: number): string =>
 t.test('a ?filter over thousands of items runs in time slices and does not block other filters', async t => {
   const { turns, turn, toTheEnd } = handCranked()
   const items = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)}${i === 7 ? 'Z' : ''}`))
-  let [largest, before, seen] = [0, 0, 0]
+  let largest = 0
+  let before = 0
+  let seen = 0
   const filter = new ItemFilter(hostile, 'check', { slicer: turns, ...ticking(0.1) })
   const found = filter.apply(
     items,

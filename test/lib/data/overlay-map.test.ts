@@ -37,7 +37,8 @@ t.test('differingKeys finds exactly the differences between any two versions', a
     fc.assert(
       fc.property(changes, fc.nat(), fc.nat(), (all, i, k) => {
         const history = versions(all)
-        const [a, b] = [history[i % all.length], history[k % all.length]]
+        const a = history[i % all.length]
+        const b = history[k % all.length]
         if (a === undefined || b === undefined) return
         const expected = [...new Map(all).keys()].filter(key => a.plain.get(key) !== b.plain.get(key))
         assert.deepEqual(OverlayMap.differingKeys(a.overlay, b.overlay).toSorted(), expected.sort())

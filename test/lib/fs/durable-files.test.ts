@@ -33,7 +33,8 @@ const ways: readonly (readonly [string, (file: string, content: string) => Promi
 for (const [way, replace] of ways) {
   t.test(`${way} does not write into a leftover temporary file, which others may be able to read`, async t => {
     const folder = temporaryDirectory(t)
-    const [file, other] = [path.join(folder, 'file'), path.join(folder, 'other')]
+    const file = path.join(folder, 'file')
+    const other = path.join(folder, 'other')
     fs.writeFileSync(other, 'old')
     fs.chmodSync(other, 0o644)
     fs.linkSync(other, `${file}.tmp`)
@@ -79,7 +80,8 @@ t.test(
   needs('POSIX links'),
   async t => {
     const folder = temporaryDirectory(t)
-    const [file, other] = [path.join(folder, 'file'), path.join(folder, 'other')]
+    const file = path.join(folder, 'file')
+    const other = path.join(folder, 'other')
     fs.writeFileSync(other, 'public', { mode: 0o644 })
     fs.symlinkSync(other, `${file}.tmp`)
     await replaceVerified(file, 'secret', () => Promise.resolve())

@@ -52,7 +52,8 @@ void t.test('a relative URL is resolved against its base and retains the IPv6 zo
 
 void t.test('two URLs have the same origin only if scheme, host and port match', t => {
   const same = (a: string, b: string): boolean => {
-    const [one, two] = [readHttpUrl(a), readHttpUrl(b)]
+    const one = readHttpUrl(a)
+    const two = readHttpUrl(b)
     return one !== undefined && two !== undefined && isSameOrigin(one, two)
   }
   t.ok(same('http://a.test', 'HTTP://A.TEST:80/x'))

@@ -33,7 +33,8 @@ const resolvingTo =
 
 /** A server whose backlog is full until `accept`, so that Linux drops each SYN and the client sends it again. */
 async function congested(t: Test) {
-  const [host, gate] = [await loopbackAddress(), new Int32Array(new SharedArrayBuffer(4))]
+  const host = await loopbackAddress()
+  const gate = new Int32Array(new SharedArrayBuffer(4))
   const script = `const { parentPort, workerData: { host, gate } } = require('node:worker_threads')
     const server = require('node:net').createServer(socket => socket.on('error', () => {}))
     server.listen({ host, port: 0, backlog: 1 }, () => {
@@ -69,7 +70,8 @@ t.test(
 
 t.test("a host name's unresponsive and closed addresses do not block its working address", needs('Linux'), async t => {
   const { host, port } = await congested(t)
-  const [closed, working] = [await loopbackAddress(), await loopbackAddress()]
+  const closed = await loopbackAddress()
+  const working = await loopbackAddress()
   const server = createServer().listen(port, working)
   t.teardown(() => server.close())
   await once(server, 'listening')
@@ -91,7 +93,8 @@ t.test('an HTTP request that is still connecting fails with AbortError when it i
 t.test('KeepAliveAgent reuses its connection', async t => {
   let connections = 0
   const server = createHttpServer((_request, response) => response.end()).on('connection', () => connections++)
-  const [target, agent] = [{ host: '127.0.0.1', port: await listening(t, server) }, new KeepAliveAgent()]
+  const target = { host: '127.0.0.1', port: await listening(t, server) }
+  const agent = new KeepAliveAgent()
   for (let i = 0; i < 2; i++) {
     const request = dialRequest(target, { agent }).end()
     await once(

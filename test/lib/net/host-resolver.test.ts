@@ -12,7 +12,9 @@ import { startNameServer, type Behavior, type Reaction } from './name-server.js'
 // The tests mostly wait.
 t.jobs = 6
 
-const [first, second, ipv6] = ['192.0.2.1', '192.0.2.2', '2001:db8::1']
+const first = '192.0.2.1'
+const second = '192.0.2.2'
+const ipv6 = '2001:db8::1'
 
 const always = (reaction: Reaction) => (): Reaction => reaction
 const zone =
@@ -168,7 +170,8 @@ void t.test(
   'other modules get the names that DNS does not resolve, and after a failure only one at a time',
   async t => {
     const calls: string[] = []
-    let [running, mostRunning] = [0, 0]
+    let running = 0
+    let mostRunning = 0
     const system: ResolveHost = async host => {
       calls.push(host)
       mostRunning = Math.max(mostRunning, ++running)

@@ -128,10 +128,8 @@ void t.test('a crash is distinguished from a kill', async t => {
 void t.test('a POSIX file is shared if its group or others have any permission', needs('file modes'), async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   fs.writeFileSync(file, '')
-  const [own, shared] = [
-    [0o400, 0o600, 0o700],
-    [0o640, 0o620, 0o610, 0o604, 0o602, 0o601],
-  ]
+  const own = [0o400, 0o600, 0o700]
+  const shared = [0o640, 0o620, 0o610, 0o604, 0o602, 0o601]
   for (const { files } of [linux, macos]) {
     const isShared = (mode: number): boolean => {
       fs.chmodSync(file, mode)

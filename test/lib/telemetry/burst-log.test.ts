@@ -4,7 +4,8 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
 function open() {
-  const [clock, log] = [new FakeClock(), new RecordingLog()]
+  const clock = new FakeClock()
+  const log = new RecordingLog()
   const burst = new BurstLog(log, clock, { level: 'warn', summary: 'more' })
   const write = (lines: number): void => {
     for (let line = 0; line < lines; line++) burst.log('one', { line })

@@ -3,7 +3,8 @@ import { readEncryptionKey } from '../../../src/lib/tls/encryption-key.js'
 import { Keyring, keyringChangeError } from '../../../src/lib/tls/keyring.js'
 import { testKeys } from '../../support/identity.js'
 
-const [one, other] = [readEncryptionKey(testKeys.one), readEncryptionKey(testKeys.other)]
+const one = readEncryptionKey(testKeys.one)
+const other = readEncryptionKey(testKeys.other)
 
 void t.test('each change of the keys is persisted, and the primary key cannot be removed', async t => {
   const persisted: (readonly string[])[] = []

@@ -57,7 +57,8 @@ void t.test('an intermediate CA in ca_file is trusted, but other CAs under the s
 })
 
 void t.test('a PEM bundle is loaded completely, or rejected if a certificate in it is damaged', async t => {
-  const [root, issuing] = [read('root.pem'), read('issuing.pem')]
+  const root = read('root.pem')
+  const issuing = read('issuing.pem')
   for (const text of [
     root.trim() + issuing,
     `\ufeff${root}# the issuing CA\n${issuing}`.replaceAll('\n', '\r\n'),

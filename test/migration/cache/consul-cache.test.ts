@@ -12,7 +12,8 @@ const fullRead = 'internal/ui/nodes'
 
 /** The catalog has 2 MB. Pauses of up to a second end at once, and longer ones when `time` advances. */
 async function open(t: Test) {
-  const [consul, time] = [await RecentConsul.start(t), new FakeClock()]
+  const consul = await RecentConsul.start(t)
+  const time = new FakeClock()
   const clock: Clock = {
     now: () => time.now(),
     monotonic: () => time.monotonic(),

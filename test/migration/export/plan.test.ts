@@ -52,7 +52,8 @@ function stepsOf({ machines = {}, nodes = {}, members = {}, isObsolete = true }:
 const ofAgent = (status: string) => nodeOf('', { serfHealth: status })
 
 void t.test('the export overwrites or prunes no node that belongs to something else', async t => {
-  const [alive, failed] = [{ machines: { a: 'alive' } }, { machines: { a: 'failed' } }] as const
+  const alive = { machines: { a: 'alive' } } as const
+  const failed = { machines: { a: 'failed' } } as const
   const cases: readonly (readonly [Situation, ...string[]])[] = [
     [alive, 'write a'],
     [{ ...alive, nodes: { a: copy() } }, 'write a'],

@@ -20,7 +20,8 @@ function errorOf(text: string): string {
 }
 
 void t.test('the format of a join token is stable', t => {
-  const [ca, secret] = [Buffer.alloc(32, 1).toString('base64url'), Buffer.alloc(24, 2).toString('base64url')]
+  const ca = Buffer.alloc(32, 1).toString('base64url')
+  const secret = Buffer.alloc(24, 2).toString('base64url')
   t.equal(
     formatJoinString({ server: false, ca, secret, addresses: ['10.0.0.1:8301'] }),
     'muster1_client_AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQECAgICAgICAgICAgICAgICAgICAgICAgIxMC4wLjAuMTo4MzAxrWcCYg',

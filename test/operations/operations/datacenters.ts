@@ -29,7 +29,8 @@ async function bootRemote(fleet: Fleet, host: string, settings: object): Promise
 
 /** Runs a command in the secondary datacenter, once the management token has been replicated. */
 async function operateRemote(fleet: Fleet, command: string): Promise<string> {
-  const [server, token] = [fleet.machine(serverHost), fleet.managementToken]
+  const server = fleet.machine(serverHost)
+  const token = fleet.managementToken
   await until('dc2 accepts the management token', () => fleet.get('/v1/acl/token/self', serverHost))
   return server.sh(command, { token, printsSecret: true })
 }

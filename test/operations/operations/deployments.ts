@@ -48,7 +48,8 @@ async function prepare(context: Context, host: string): Promise<void> {
 }
 
 async function mirror({ fleet, after }: Context, host: string): Promise<void> {
-  const [machine, state] = [fleet.machine(host), stateOf(after, host)]
+  const machine = fleet.machine(host)
+  const state = stateOf(after, host)
   await machine.sh(`rm -rf tree; mkdir tree; echo {} > tree/empty.json5; echo ${state.revision} > tree/REVISION`)
   for (const file of filesOf(state)) await machine.write(`tree/${file}`, serviceFile(fleet, state, file))
   await machine.sh(`${rsync} --delay-updates --delete-delay --exclude=/REVISION tree/ deploy/`)

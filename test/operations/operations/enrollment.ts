@@ -151,7 +151,8 @@ export const enrollmentOperations: readonly Operation[] = [
       addCopy(model, original, host, node).hasTokenFile = original.hasTokenFile
     },
     run: async (context, from, host) => {
-      const [original, clone] = [context.fleet.machine(from), await install(context, host)]
+      const original = context.fleet.machine(from)
+      const clone = await install(context, host)
       const { hasTokenFile } = stateOf(context.after, host)
       // A temporary file may vanish during the copy.
       await until('the disk is copied', () => clone.sh(`cp -a ${original.path('data')} . && echo copied`))

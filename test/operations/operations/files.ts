@@ -73,7 +73,8 @@ export const fileOperations: readonly Operation[] = [
     waits: true,
     choices: model => upgraded(model).flatMap(one => combinations([one.host], editableIds(one))),
     apply: (model, host, id) => {
-      const [machine, file] = [stateOf(model, host), fileOf(model, host, id)]
+      const machine = stateOf(model, host)
+      const file = fileOf(model, host, id)
       undeclare(machine, id)
       readFiles(machine, file)
     },

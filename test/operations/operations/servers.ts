@@ -81,7 +81,8 @@ export const serverOperations: readonly Operation[] = [
     apply: (model, from, host, node) => addCopy(model, stateOf(model, from), host, node),
     run: async (context, from, host) => {
       const { fleet, before } = context
-      const [original, clone] = [fleet.machine(from), await install(context, host)]
+      const original = fleet.machine(from)
+      const clone = await install(context, host)
       // A disk image is taken at one instant.
       original.agent.pause()
       await clone.sh(`cp -a ${original.path('data')} .`)

@@ -71,6 +71,7 @@ export function unloggedChanges(steps: readonly Step[], entries: readonly Change
       .filter(one => !others.some(({ label }) => label === one.label) && !isLogged(one, direction))
       .map(({ label }) => `${label} has ${direction} DNS without its own entry in the change log`)
   const healthy = models.map(healthyInstances)
-  const [first = [], last = []] = [healthy[0], healthy.at(-1)]
+  const first = healthy[0] ?? []
+  const last = healthy.at(-1) ?? []
   return [...unlogged(first, last, 'left'), ...unlogged(last, first, 'entered')]
 }

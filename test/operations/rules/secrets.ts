@@ -59,7 +59,8 @@ async function uuidsInMemory(pid: number | undefined): Promise<ReadonlySet<strin
   const maps = await fs.promises.readFile(`/proc/${pid}/smaps`, 'utf8')
   const memory = fs.openSync(`/proc/${pid}/mem`, 'r')
   for (const [, from = '', to = '', residentKb] of maps.matchAll(/^(\w+)-(\w+) rw-p [^]*?^Rss: +(\d+)/gm)) {
-    const [start, end] = [parseInt(from, 16), parseInt(to, 16)]
+    const start = parseInt(from, 16)
+    const end = parseInt(to, 16)
     // The stacks of threads are large, and almost unused.
     if (Number(residentKb) * 1024 * 50 < end - start) continue
     for (let position = start; position < end; position += chunk.length) {

@@ -23,7 +23,8 @@ const offNodes = (model: Model, role?: string): string[] =>
   members(model, role).flatMap(({ status, node }) => (status === 'off' ? node : []))
 
 function falseAgents({ Agents, Servers }: FleetStatus, model: Model, voters: number): string[] {
-  const [agents, servers] = [running(model), running(model, 'server')]
+  const agents = running(model)
+  const servers = running(model, 'server')
   const unknown = Agents.Unknown.flatMap(({ Code, Nodes }) => Nodes.map(node => `${node} (${Code})`))
   // A client agent that is off has either failed or left.
   const failed = offNodes(model).flatMap(node => (Agents.Left.includes(node) ? [] : `${node} (failed)`))

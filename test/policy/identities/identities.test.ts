@@ -111,7 +111,8 @@ t.test('every built-in ACL templated policy renders valid rules', async () => {
 
 t.test('tokens with the same set of policies share one cached authorizer', async () => {
   const cache = new AuthorizerCache('deny')
-  const [a, b] = [source('a', 'acl = "read"'), source('b', 'operator = "read"')]
+  const a = source('a', 'acl = "read"')
+  const b = source('b', 'operator = "read"')
   assert.equal(cache.get([a, b]), cache.get([b, a, b]))
   assert.notEqual(cache.get([a]), cache.get([a, b]))
   const changed = cache.get([{ ...a, id: 'a2', rules: 'acl = "write"' }])

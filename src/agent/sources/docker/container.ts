@@ -63,7 +63,9 @@ const timeOf = (value: unknown): number => Math.max(Date.parse(textOf(value)) ||
 /** Reads the response to an inspect request. Returns undefined unless the container has a process. */
 export function readContainer(id: string, inspected: unknown): Container | undefined {
   const { Name, Config, HostConfig, NetworkSettings, State } = fieldsOf(inspected)
-  const [config, network, state] = [fieldsOf(Config), fieldsOf(NetworkSettings), fieldsOf(State)]
+  const config = fieldsOf(Config)
+  const network = fieldsOf(NetworkSettings)
+  const state = fieldsOf(State)
   const status = state.Paused === true ? 'paused' : (state.Status ?? (state.Running === true && 'running'))
   if (status !== 'running' && status !== 'paused' && status !== 'stopping') return undefined
   const variables = (Array.isArray(config.Env) ? config.Env : []).map(line => textOf(line).split(/=(.*)/s, 2))

@@ -59,7 +59,8 @@ export function locateService(
 
 /** Maps a declared host port to the inner port that is published there, if that port belongs to this container. */
 function innerPort(port: number, { container, owner }: ContainerNetwork): number {
-  const [containerPorts, { byInner, byHost }] = [portIndex(container).byInner, portIndex(owner)]
+  const containerPorts = portIndex(container).byInner
+  const { byInner, byHost } = portIndex(owner)
   if (containerPorts.has(port) || byInner.has(port)) return port
   return byHost.get(port)?.find(({ inner }) => containerPorts.has(inner.port))?.inner.port ?? port
 }

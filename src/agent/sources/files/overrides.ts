@@ -63,7 +63,8 @@ export class Overrides {
   #differences(serviceId: string): readonly Omit<Override, 'since'>[] {
     const { local, reconciler } = this.#deps
     const { files } = reconciler
-    const [declared, registered] = [files.service(serviceId)?.definition, local.registered(serviceId)]
+    const declared = files.service(serviceId)?.definition
+    const registered = local.registered(serviceId)
     // A removal after a long failure is reported as a problem of its own.
     if (reconciler.records.removedServices.get(serviceId)?.reaped !== undefined) return []
     if (declared === undefined && files.checksOf(serviceId).length === 0) return []
@@ -74,7 +75,8 @@ export class Overrides {
     ])
     const service = (declared ?? registered)?.name ?? ''
     const overrideOf = (kind: Override['kind'], { id, running, desired }: Difference<unknown>) => {
-      const [at, action] = [desired?.origin.at, running === undefined ? 'deregistered' : 'replaced'] as const
+      const at = desired?.origin.at
+      const action: Override['action'] = running === undefined ? 'deregistered' : 'replaced'
       return at === undefined ? [] : [{ kind, id, serviceId, service, action, at }]
     }
     const hasOwnCheck = checks.some(

@@ -23,10 +23,8 @@ export function reportedChanges(
   before: Declarations & Partial<Declared>,
   after: Declared,
 ): readonly DeclaredChange[] {
-  const [services, checks] = [
-    differences.services.filter(isChange),
-    byDeclaredId(differences.checks, after).filter(isChange),
-  ]
+  const services = differences.services.filter(isChange)
+  const checks = byDeclaredId(differences.checks, after).filter(isChange)
   const serviceIds = new Set(services.filter(isDesiredByFile).map(({ id }) => id))
   const checkIds: string[] = []
   for (const { id, desired } of checks.filter(isDesiredByFile)) {

@@ -35,7 +35,8 @@ export const putDeclaredNode =
         draft.requireUnchanged(checkKey(node, check.id), stored?.modified)
         draft.putCheck({ ...check, status, output })
       }
-      const [serviceIds, checkIds] = [new Set(services.map(({ id }) => id)), new Set(checks.map(({ id }) => id))]
+      const serviceIds = new Set(services.map(({ id }) => id))
+      const checkIds = new Set(checks.map(({ id }) => id))
       for (const service of state.services.ofNode(node))
         if (!serviceIds.has(service.id)) draft.deleteService(service, () => false)
       for (const check of state.checks.ofNode(node)) if (!checkIds.has(check.id)) draft.deleteCheck(check)
@@ -64,7 +65,8 @@ function initialStatus(state: CatalogReads, { node, services }: DeclaredNodeData
 function assertUnclaimed(draft: CatalogDraft, { members }: CatalogReads, { node, id }: NodeData): void {
   const taken = (message: string, hint: string): MusterError =>
     new MusterError('CATALOG_NODE_NAME_TAKEN', message, { hint: `choose another name, or ${hint}` })
-  const [holder, twin] = [draft.nodeNamed(node), draft.nodeWithId(id)]
+  const holder = draft.nodeNamed(node)
+  const twin = draft.nodeWithId(id)
   if (members.named(node).some(({ state }) => state !== 'left'))
     throw taken('an agent has this name', 'make the agent leave')
   if (holder?.origin !== undefined) throw taken('a node with this name is mirrored from Consul', 'remove it there')

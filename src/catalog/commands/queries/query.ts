@@ -117,7 +117,8 @@ export const putDeclaredQuery =
   (data: QueryData, origin: OriginData): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
-      const [current, holder] = [state.queries.get(data.id), holderOfName(state, data)]
+      const current = state.queries.get(data.id)
+      const holder = holderOfName(state, data)
       if (holder !== undefined && holder.id !== data.id)
         throw new MusterError('QUERY_NAME_TAKEN', 'a query with this name was created through the API', {
           hint: 'delete the existing query, or rename the query in the file',

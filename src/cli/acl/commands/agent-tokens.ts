@@ -33,7 +33,8 @@ export const command: CliCommand = {
       if (node === '') throw aclCommandError('-node is empty', 'pass the name that "muster members" shows')
       const bind = flagIsSet(flags, 'bind')
       if (bind && node === undefined) throw aclCommandError('-bind requires -node', 'add -node=NAME')
-      const [replace, allServices] = [flagIsSet(flags, 'replace'), flagIsSet(flags, 'all-services')]
+      const replace = flagIsSet(flags, 'replace')
+      const allServices = flagIsSet(flags, 'all-services')
       const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
         const { file, isBound } = await agentTokensFile(client, node, { replace, bind, allServices })

@@ -31,7 +31,8 @@ export const command: CliCommand = {
   rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error logging in', async () => {
-      const [method = '', sink = ''] = [flagValue(flags, 'method'), flagValue(flags, 'token-sink-file')]
+      const method = flagValue(flags, 'method') ?? ''
+      const sink = flagValue(flags, 'token-sink-file') ?? ''
       if (method === '') throw aclCommandError("Missing required '-method' flag")
       if (sink === '') throw aclCommandError("Missing required '-token-sink-file' flag")
       const bearer = await bearerOf(flagValue(flags, 'bearer-token-file') ?? '', io)

@@ -22,7 +22,8 @@ export const command: CliCommand = {
     ...agentFlags,
   ],
   run: async (flags, io) => {
-    const [accessor, secret] = [flagValue(flags, 'token-accessor'), flagValue(flags, 'token-secret')]
+    const accessor = flagValue(flags, 'token-accessor')
+    const secret = flagValue(flags, 'token-secret')
     return runWithErrorPrefix(io, 'Error translating rules', async () => {
       if (accessor === undefined && secret === undefined) {
         const [rules, ...more] = flags.positional

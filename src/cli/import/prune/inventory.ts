@@ -37,7 +37,9 @@ const linksOf = ({ Policies, Roles, AuthMethod }: Fields) => [
 
 function listedToken(row: Fields, ownAccessor: string): ListedObject {
   const name = text(row.AccessorID)
-  const [isOwn, isLogin, isBound] = [name === ownAccessor, text(row.AuthMethod) !== '', text(row.BoundNode) !== '']
+  const isOwn = name === ownAccessor
+  const isLogin = text(row.AuthMethod) !== ''
+  const isBound = text(row.BoundNode) !== ''
   return {
     kind: 'tokens',
     name,

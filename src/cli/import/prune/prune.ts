@@ -114,7 +114,8 @@ async function deletePrunable(
   to: ApiClient,
   absent: readonly AbsentObject[],
 ): Promise<Pick<PruneReport, 'absent' | 'failures'>> {
-  const [results, references] = [[...absent], new Set<string>()]
+  const results = [...absent]
+  const references = new Set<string>()
   const failures: WriteFailure[] = []
   for (const [i, { object, state }] of absent.entries()) {
     if (state !== 'prunable') continue

@@ -104,7 +104,8 @@ export class PersistedViews {
     for (;;) {
       await pause(clock, intervalMs.check, signal)
       if (signal.aborted) return
-      const [version, now] = [this.#contentVersion(), clock.monotonic()]
+      const version = this.#contentVersion()
+      const now = clock.monotonic()
       const isDue = now - this.#written.at >= intervalMs.unchanged
       // DNS also needs the token to answer for this agent's own services, so resolve it even before the first query.
       if (version === 'token-unresolved' || this.#restoredAt() < Infinity || isDue)

@@ -54,7 +54,8 @@ export class StreamWatchdog {
     const { address, status, lastLineAt, statusCount } = stream
     if (statusCount > 3) this.#silenceLimit = silenceLimit.min
     const silentMs = clock.monotonic() - lastLineAt
-    const [lateMs, overdueMs] = [status.next * lateAfter, status.next * this.#silenceLimit]
+    const lateMs = status.next * lateAfter
+    const overdueMs = status.next * this.#silenceLimit
     const { isInContact, isBusy, isDelivering } = rpc.health(address)
     stream.isOverdue = silentMs >= overdueMs
     const isSuspect = stream.isOverdue && isInContact && !isDelivering

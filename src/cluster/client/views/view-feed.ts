@@ -333,7 +333,8 @@ export class ViewFeed {
     if (this.#move !== undefined) await this.#move.promise
     const stream = this.#stream
     if (stream === undefined || stream.status.age >= fixedTimings.staleAfterMs) return false
-    const [barrier, confirmed] = [++this.#lastBarrierId, deferred<boolean>()]
+    const barrier = ++this.#lastBarrierId
+    const confirmed = deferred<boolean>()
     stream.barriers.set(barrier, confirmed)
     const request = { stream: stream.id, datacenter, barrier }
     rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch((error: unknown) => {

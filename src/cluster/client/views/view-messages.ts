@@ -161,7 +161,8 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
 }
 
 function readRateLimit(rateLimit: MessageReader): RateLimit {
-  const [rate, burst] = [rateLimit.number('rate'), rateLimit.number('burst')]
+  const rate = rateLimit.number('rate')
+  const burst = rateLimit.number('burst')
   if (rate <= 0 || burst < 1) throw invalidMessage('the view rate limit must be greater than 0')
   return { rate, burst }
 }

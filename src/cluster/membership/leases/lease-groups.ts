@@ -275,7 +275,8 @@ class LeaseGroup {
 
   async #renewNow(): Promise<boolean> {
     const { catalog, clock } = this.#deps
-    const [at, uptime] = [clock.monotonic(), this.#uptime()]
+    const at = clock.monotonic()
+    const uptime = this.#uptime()
     if (!(await catalog.keepAlive(this.lease, this.#timings.groupLeaseMs))) {
       this.#closeAndNotify()
       return false

@@ -64,7 +64,8 @@ const witnessAccess: RpcRequirements = {
 export function registerIndirectProbeHandler(server: RpcServer, { probeKey, find, rpc }: WitnessDeps): void {
   server.handle(probeMethods.witness, witnessAccess, async body => {
     const request = new MessageReader(body, 'a probe request')
-    const [nonce, ids] = [request.text('nonce'), readIds(request, 'ids')]
+    const nonce = request.text('nonce')
+    const ids = readIds(request, 'ids')
     if (!sameSecret(request.text('proof'), proofOfServer(probeKey, nonce, ids)))
       throw new MusterError('CLUSTER_SERVERS_ONLY', 'only the servers of this cluster may request probes', {
         status: 403,

@@ -28,7 +28,8 @@ export function changedIdProblem(
     after.services.filter(({ claim }) => !known.has(claim.id)).map(one => [one.declared.definition.name, one]),
   )
   for (const { claim, declared } of before.services) {
-    const [check, successor] = [orphans.get(claim.id), added.get(declared.definition.name)]
+    const check = orphans.get(claim.id)
+    const successor = added.get(declared.definition.name)
     if (check === undefined || successor === undefined) continue
     const diagnostic = {
       severity: 'error',

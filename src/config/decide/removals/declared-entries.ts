@@ -60,7 +60,8 @@ export function removedEntries(before: DeclaredEntries, after: DeclaredEntries):
   const removed: Entry[] = []
   for (const list of lists)
     for (const id of OverlayMap.differingKeys<object>(before[list], after[list]).toSorted()) {
-      const [declared, next] = [before[list].get(id), after[list].get(id)]
+      const declared = before[list].get(id)
+      const next = after[list].get(id)
       if (declared === undefined) continue
       if (next === undefined) removed.push({ list, id, declared })
       else if (list === 'services') removed.push(...lostChecks(declared as DeclaredService, next as DeclaredService))

@@ -33,7 +33,8 @@ export interface HostDifference {
 export function hostDifference(target: PlanTarget, comparison: Comparison, otherFiles: OtherFiles): HostDifference {
   const { before, after, applied, settings } = comparison
   const mask = (name: string): string => after.load.secrets.mask(name)
-  const [old, current] = [definitionsOf(before), definitionsOf(after)]
+  const old = definitionsOf(before)
+  const current = definitionsOf(after)
   const currentNames = new Set(current.map(({ name }) => name))
   const oldNames = new Set(old.map(({ name }) => name))
   const isRemoved = (name: string): boolean => name !== declaredData && oldNames.has(name) && !currentNames.has(name)

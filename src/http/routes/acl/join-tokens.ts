@@ -89,7 +89,8 @@ async function create(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse
     throw invalid(`the description must have at most ${maxDescriptionLength} characters`)
   if (issuer === undefined) throw invalid('only a server creates join tokens')
   const { ca, addresses } = issuer.prepare()
-  const [secret, now] = [newJoinSecret(), clock.now()]
+  const secret = newJoinSecret()
+  const now = clock.now()
   const id = joinTokenId(secret)
   const scope = { node, nodePrefix, services, ephemeral, uses, ...(ttl > 0 && { expirationTime: now + ttl }) }
   await catalog.execute(

@@ -102,7 +102,9 @@ function list({ catalog, clock, reads }: RouteDeps, call: AclCall): Promise<ApiR
 
 /** Returns the predicate for a token list's `policy`, `role`, `authmethod` or `servicename` filter. */
 function tokenFilter({ query }: AclCall['request']): (token: Token) => boolean {
-  const [policy, role, method] = [query.first('policy'), query.first('role'), query.first('authmethod')]
+  const policy = query.first('policy')
+  const role = query.first('role')
+  const method = query.first('authmethod')
   const service = query.first('servicename').toLowerCase()
   if (service !== '' && policy + role + method !== '')
     throw new MusterError('ACL_FILTER', 'can only filter by one of policy, role, serviceName, or methodName at a time')

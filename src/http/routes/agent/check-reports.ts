@@ -71,7 +71,8 @@ async function reportStatus(
   status: CheckStatus,
   output: string,
 ): Promise<ApiResponse> {
-  const [{ agent, settings }, { rest, caller, consul, query }] = [deps, request]
+  const { agent, settings } = deps
+  const { rest, caller, consul, query } = request
   if (!isOwnNode(query.first('node'), settings())) return reportExternal(deps, request, status, output)
   const id = entryId(rest, agent.checks())
   rejectUnknownEntry(consul, 'check', id, agent.checks())

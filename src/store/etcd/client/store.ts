@@ -219,7 +219,8 @@ class EtcdStore implements Store {
   }
 
   #createComponents(loaded: ConstructorParameters<typeof WatchFeed>[2]): Components {
-    const [client, keys] = [this.#client, this.#keys]
+    const client = this.#client
+    const keys = this.#keys
     const { peers, instance = randomUUID() } = this.#options
     const readLease = peers && new ReadLease({ client, keys, peers, self: { instance, runId: randomUUID() } })
     const feed = new WatchFeed(client, keys, loaded, {

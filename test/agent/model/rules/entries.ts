@@ -154,7 +154,8 @@ export class EntryRules {
 
   /** Whether a declaration replaces what the API did to an entry. */
   #isOver({ entry, at }: ApiRecord<Service | Check>, before: Snapshot, now: Snapshot): boolean {
-    const [old, declared] = [inFiles(before, entry), inFiles(now, entry)]
+    const old = inFiles(before, entry)
+    const declared = inFiles(now, entry)
     if (declared === undefined) {
       const id = 'port' in entry ? entry.id : entry.service
       if (old !== undefined || this.containers.get(id) !== this.#previousContainers.get(id)) return true
@@ -276,7 +277,8 @@ function compare(
   entries: readonly (Service | Check)[],
   actual: ReadonlyMap<string, Service | Check>,
 ): void {
-  const [expected, running] = [byKey(entries), byKey(actual.values())]
+  const expected = byKey(entries)
+  const running = byKey(actual.values())
   if (running.size < actual.size) violated(rule, `a check runs twice among ${[...actual.keys()].join(', ')}`)
   for (const key of new Set([...expected.keys(), ...running.keys()]))
     if (describe(expected.get(key)) !== describe(running.get(key)))

@@ -28,7 +28,8 @@ export function verifyFreshLoad(
   if (error !== undefined || settings === undefined || disk.enabled.some(([, { damage }]) => damage)) return
   problems.filter(({ kind }) => kind !== 'settings-retained').forEach(untrue)
   settingRules.verifyMerged(now)
-  const [expected, actual] = [linesOf(declared), linesOf(agent.declared)]
+  const expected = linesOf(declared)
+  const actual = linesOf(agent.declared)
   for (const line of [...expected, ...actual])
     if (expected.includes(line) !== actual.includes(line))
       violated('fresh', `only ${actual.includes(line) ? 'the agent' : 'a fresh load'} has ${line}`)

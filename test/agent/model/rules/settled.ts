@@ -220,7 +220,8 @@ function verifyAdvisory(now: Snapshot, problems: readonly Problem[]): void {
     ({ option, status, probe, hasResult }) =>
       option === 'advisory' && status !== 'passing' && (hasResult || probe === 'ttl'),
   )
-  const [expected, listed] = [failing.map(({ id }) => `check "${id}"`), problems.map(({ subject }) => subject)]
+  const expected = failing.map(({ id }) => `check "${id}"`)
+  const listed = problems.map(({ subject }) => subject)
   if (expected.join() !== listed.join())
     violated('advisory', `${expected.join()} fail, but ${listed.join()} are listed`)
 }
@@ -237,7 +238,8 @@ function verifyCatalog(
   listed.filter(({ code }) => code !== 'sync-denied' || !isRestricted).forEach(untrue)
   const denied = listed.map(({ subject }) => subject.split('"')[1])
   for (const id of new Set(['', ...now.services.keys(), ...stored.services.map(service => service.id)])) {
-    const [local, remote] = [decidingChecksOf(now, id), stored.checks.filter(({ serviceId }) => serviceId === id)]
+    const local = decidingChecksOf(now, id)
+    const remote = stored.checks.filter(({ serviceId }) => serviceId === id)
     const expected = textOf(describe(now.services.get(id)), local)
     const found = textOf(describe(stored.services.find(service => service.id === id)), remote)
     // A check that has moved ties its two services together.

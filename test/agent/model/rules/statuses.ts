@@ -138,7 +138,8 @@ function advance(check: RunningCheck, old: Timing, now: Snapshot): Timing {
 
 /** The checks whose status this one may continue. Undefined means that it may start without a status. */
 function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): readonly (RunningCheck | undefined)[] {
-  const [olds, news] = [checksOf(before, check.service), checksOf(now, check.service)]
+  const olds = checksOf(before, check.service)
+  const news = checksOf(now, check.service)
   const own = byKey(olds).get(keyOf(check))
   const edited = own && kindOf(own) === kindOf(check) ? own : undefined
   const isNewInstance = before.services.get(check.service)?.container !== now.services.get(check.service)?.container

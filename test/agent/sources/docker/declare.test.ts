@@ -419,11 +419,11 @@ t.test('a container with 20,000 ports and 500 labels is turned into services in 
     const { endpoints, diagnostics } = declare({ ...spec, ports })
     return { services: endpoints.length, message: diagnostics[0]?.message, micros: process.cpuUsage(before).user }
   }
-  const [meta, rejected, ranges] = [
-    cost({ labels: labels(i => `K${i}`) }),
-    cost({ labels: { ...labels(i => `K${i}`), SERVICE_NAME: 'x' } }),
-    cost({ labels: { ...labels(i => `1-19998_K${i}`), 'SERVICE_1-19998_IGNORE': '1', 'SERVICE_NAME': 'x' } }),
-  ]
+  const meta = cost({ labels: labels(i => `K${i}`) })
+  const rejected = cost({ labels: { ...labels(i => `K${i}`), SERVICE_NAME: 'x' } })
+  const ranges = cost({
+    labels: { ...labels(i => `1-19998_K${i}`), 'SERVICE_1-19998_IGNORE': '1', 'SERVICE_NAME': 'x' },
+  })
   t.strictSame([meta.services, rejected.services, ranges.services], [0, 0, 2])
   t.match(rejected.message, /20000 services, at most 128/)
   // CPU time does not depend on machine load. Building a service for every port would take ten times this limit.

@@ -148,7 +148,8 @@ t.test("a crashed container's service turns critical immediately, even if docker
 t.test('polling Docker catches up on lost events and failed inspections, and skips unchanged containers', async t => {
   const engine = await startEngine(t)
   for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
-  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const clock = new FakeClock()
+  const containers = new Map<string, Container>()
   const watcher = new ContainerWatcher({
     host: engine.host,
     containers,
@@ -187,7 +188,8 @@ t.test('polling Docker catches up on lost events and failed inspections, and ski
 t.test("a restarted container no longer counts as stopping, even if Docker's start event was lost", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
-  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const clock = new FakeClock()
+  const containers = new Map<string, Container>()
   const deps = { host: engine.host, containers, clock, log: new RecordingLog(), onChange: () => undefined }
   const watcher = new ContainerWatcher(deps)
   t.teardown(() => watcher.close())
@@ -206,7 +208,8 @@ t.test("a restarted container no longer counts as stopping, even if Docker's sta
 t.test('a stopping container stays marked as stopping while the Docker engine is unreachable', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
-  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const clock = new FakeClock()
+  const containers = new Map<string, Container>()
   const deps = { host: engine.host, containers, clock, log: new RecordingLog(), onChange: () => undefined }
   const watcher = new ContainerWatcher(deps)
   t.teardown(() => watcher.close())
@@ -391,7 +394,8 @@ t.test('a stopping container does not overwrite a service that the API registere
 })
 
 t.test('a reload enables, reconfigures and disables the registration of Docker containers', async t => {
-  const [engine, other] = [await startEngine(t), await startEngine(t, 'podman')]
+  const engine = await startEngine(t)
+  const other = await startEngine(t, 'podman')
   engine.start('a', web(1))
   engine.start('plain', { image: 'cache:7', ports: { '6379/tcp': [2] } })
   other.start('b', web(3))

@@ -73,7 +73,8 @@ t.test('a config warning is logged once when it appears and once when it is reso
 
 t.test('a config error is logged when it appears, on each explicit reload, and when it is resolved', t => {
   const { record } = open()
-  const [first, second] = [finding('error', 'a', 1, 'bad'), finding('error', 'a', 2, 'worse')]
+  const first = finding('error', 'a', 1, 'bad')
+  const second = finding('error', 'a', 2, 'worse')
   t.strictSame(record('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
   t.strictSame(record('file', [first, second]), [])
   t.strictSame(record('api', [first]), ['error configuration error a:1:1'])

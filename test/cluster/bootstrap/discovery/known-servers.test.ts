@@ -5,7 +5,8 @@ import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { agentInfo, serverInfo } from '../../membership/samples.js'
 
-const [remembered, stranger] = [serverInfo('s2', '2'), serverInfo('s3', '3')]
+const remembered = serverInfo('s2', '2')
+const stranger = serverInfo('s3', '3')
 
 for (const [name, response, expected] of [
   ['contacts a new server of that cluster', { self: stranger, cluster: 'a' }, ['s3']],
@@ -45,7 +46,8 @@ for (const [name, response, expected] of [
 
 t.test('a handshake that was in progress when a server left does not bring it back, but a later one does', async t => {
   const rpc = { call: () => Promise.resolve({ datacenter: 'dc1', servers: [], self: remembered }) }
-  const [clock, { signal }] = [new FakeClock(), new AbortController()]
+  const clock = new FakeClock()
+  const { signal } = new AbortController()
   const servers = new KnownLanServers(
     {
       self: serverInfo('s1', '1', { address: '127.0.0.2' }),

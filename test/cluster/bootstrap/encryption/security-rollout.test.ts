@@ -48,7 +48,8 @@ function run(from: readonly RolloutServer[]): readonly string[] {
 }
 
 function requireTalk(caller: RolloutServer, called: RolloutServer): void {
-  const [from, to] = [caller.security?.current, called.security?.current]
+  const from = caller.security?.current
+  const to = called.security?.current
   if (from === undefined || to?.encrypted !== true) return
   if (!to.trustedKeys.includes(from.signingKey) || !from.trustedKeys.includes(to.signingKey))
     throw new Error(`${caller.id} cannot call ${called.id}`)

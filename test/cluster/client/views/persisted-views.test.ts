@@ -192,7 +192,8 @@ void t.test('a stale server replaces the saved DNS cache of a restarted client a
 void t.test('a client agent persists each change of a burst at once, and then one every ten seconds', async t => {
   const servers = await viewServers(t)
   const { views, resolveDb } = await servers.client()
-  const [clock, dataDir] = [new FakeClock(), temporaryDirectory(t)]
+  const clock = new FakeClock()
+  const dataDir = temporaryDirectory(t)
   const persisted = new PersistedViews({
     dataDir,
     nodeId: 'id',

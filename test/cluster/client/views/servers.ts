@@ -39,7 +39,8 @@ export async function viewServers(t: Test, hubOptions: Partial<ViewHubOptions> =
     await move('10.0.0.1')
     return { hub, state, move }
   }
-  const [a, b] = [await open('a'), await open('b')]
+  const a = await open('a')
+  const b = await open('b')
   const { client: rpc } = network.open('client:1')
   const client = async (options: Partial<ViewsOptions> = {}, ranked = ['a:1', 'b:1']) => {
     const servers = testSelector(rpc, () => ranked, clock)

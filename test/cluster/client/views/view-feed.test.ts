@@ -147,7 +147,8 @@ void t.test('a catalog stream returns to the preferred server once that is curre
   await pass(clock, 130_000)
   t.strictSame(streams(), [0, 1], 'not while it is stale')
   a.state.staleSince = undefined
-  const [ages, barriers] = [[] as number[], [] as Promise<boolean>[]]
+  const ages = [] as number[]
+  const barriers = [] as Promise<boolean>[]
   for (let step = 0; step < 1300; step++) {
     // Each barrier is followed by another at once, so that one falls into the move.
     barriers.push(views.barrier().then(async isConfirmed => (await views.barrier()) && isConfirmed))
@@ -183,7 +184,8 @@ void t.test('the first lookup waits for a stream that takes three round trips of
 void t.test('a stream stays open while no server responds, and is replaced only if it alone stays silent', async t => {
   const { clock, network, rpc, client } = await viewServers(t)
   const { stream } = rpc
-  let [opened, isMuted] = [0, false]
+  let opened = 0
+  let isMuted = false
   rpc.stream = (to, method, body, on, signal) => {
     const number = ++opened
     return stream(to, method, body, line => void (isMuted && number === 1 ? undefined : on(line)), signal)

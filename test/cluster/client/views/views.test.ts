@@ -188,7 +188,8 @@ void t.test(
   async t => {
     const catalog = await catalogOf(t)
     await catalog.execute(web('n1'))
-    const [first, second] = [await serverOf(t, catalog), await serverOf(t, catalog)]
+    const first = await serverOf(t, catalog)
+    const second = await serverOf(t, catalog)
     let addresses = [first.address]
     const { views, seen } = await client(t, () => addresses)
     t.equal(await views.ready('service', 'web'), true)

@@ -22,7 +22,8 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
   const network = new MemoryNetwork(clock)
   const store = openMemoryStore({ clock })
   const names = (prefix: string, count: number) => Array.from({ length: count }, (_, at) => `${prefix}${at + 1}`)
-  const [serverNames, clientNames] = [names('s', size.servers), names('c', size.clients)]
+  const serverNames = names('s', size.servers)
+  const clientNames = names('c', size.clients)
   const infos = serverNames.map(name => serverInfo(name, `a${name.slice(1)}`, { address: hostOf(name) }))
   const open = (name: string) => {
     const end = network.open(`${hostOf(name)}:8301`)

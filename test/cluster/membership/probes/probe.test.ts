@@ -7,7 +7,9 @@ import {
 } from '../../../../src/cluster/membership/probes/probe.js'
 import { fakeRpcNetwork, fakeRpcServer } from '../samples.js'
 
-const [probeKey, nonce, ids] = ['key', 'nonce', ['a']]
+const probeKey = 'key'
+const nonce = 'nonce'
+const ids = ['a']
 
 void t.test('a clone, or an agent that leaves, gives no proof of life', async t => {
   for (const isMember of [true, false]) {

@@ -34,8 +34,12 @@ class Wire extends Duplex {
 
 /** Connects a client to a server that responds with the number of bytes in the path, once it has read the request. */
 function connect(tamper: Tamper = encodeFrames) {
-  const [clock, near, far] = [new FakeClock(), new Wire(), new Wire()]
-  const [unsent, paused, memory] = [[] as never[], new Set<FlowControl>(), { bytes: 0 }]
+  const clock = new FakeClock()
+  const near = new Wire()
+  const far = new Wire()
+  const unsent = [] as never[]
+  const paused = new Set<FlowControl>()
+  const memory = { bytes: 0 }
   near.tamper = far.tamper = tamper
   const add = (_caller: string, bytes: number) => (memory.bytes += bytes) >= 0
   new IncomingConnection(far as never, {
@@ -179,7 +183,8 @@ for (const [load, count, path] of [
   })
 
 void t.test('the window grows on a long, fast link, and shrinks when the link slows down', async t => {
-  let [now, sent] = [0, 1]
+  let now = 0
+  let sent = 1
   const window = new SendWindow(() => now)
   window.recordSent(sent)
   t.equal(window.room, Infinity, 'until the peer has acknowledged anything')

@@ -15,7 +15,8 @@ void t.test('frames are parsed at any chunk size', async t => {
   const frames = [0, 1, 40, 0, 11].map((size, at) => ({ type: at, id: 1000 ** at, payload: Buffer.alloc(size, at) }))
   const bytes = encodeFrames(frames)
   for (let size = 1; size <= bytes.length; size++) {
-    const [reader, read] = [new FrameReader(), [] as unknown[]]
+    const reader = new FrameReader()
+    const read = [] as unknown[]
     for (let from = 0; from < bytes.length; from += size) read.push(...reader.read(bytes.subarray(from, from + size)))
     t.strictSame(read, frames)
   }

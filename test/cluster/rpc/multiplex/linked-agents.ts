@@ -22,7 +22,8 @@ export async function linkedAgents(
   t: Test,
   { isSecured = false, ...options }: Partial<RpcServerOptions> & { isSecured?: boolean } = {},
 ) {
-  const [clock, identity] = [new FakeClock(), testIdentity()]
+  const clock = new FakeClock()
+  const identity = testIdentity()
   const server = testRpcServer({ clock, ...(isSecured && { secured: { identity, handshakeMs: 60_000 } }), ...options })
   const held: ServedResponse[] = []
   server.handle('test/beat', noRequirements, () => Promise.resolve('ok'))

@@ -51,7 +51,8 @@ void t.test('the response to a write overtakes those of thousands of blocking qu
 
 void t.test('a response overtakes thousands of lines of a stream, which stay in order', async t => {
   const { server, client, address, held, put } = await linkedAgents(t)
-  const [sent, received] = [Array.from({ length: 5000 }, (_, at) => at), [] as unknown[]]
+  const sent = Array.from({ length: 5000 }, (_, at) => at)
+  const received = [] as unknown[]
   server.handleStream('test/lines', noRequirements, async (_body, _caller, sink) => {
     for (const line of sent) sink.send(line)
     held[0]?.end('1')
@@ -68,7 +69,8 @@ void t.test('a response overtakes thousands of lines of a stream, which stay in 
 void t.test('canceled and aborted requests leave the others on their connection alone', async t => {
   const { links, held, get } = await linkedAgents(t)
   const canceled = closingController()
-  const [aborted, remaining] = [failure(get('/v1/held')), get('/v1/held')]
+  const aborted = failure(get('/v1/held'))
+  const remaining = get('/v1/held')
   for (let i = 0; i < 2000; i++) void failure(get('/v1/held?index=1', canceled.signal))
   await until('all have arrived', () => held.length === 2002)
   canceled.abort()

@@ -35,7 +35,8 @@ void t.test('the etcd admin client reports the status, and adds, updates and rem
     t.ok(status.term > 0 && status.raftIndex > 0 && status.appliedIndex > 0 && status.size > 0 && status.revision === 1)
     const alone = { id: status.member, name: 'm1', peerUrls: [etcd.peerUrl], learner: false }
     t.strictSame(await admin.members(true), [alone])
-    const [before, after] = [`http://127.0.0.1:${9 + turn}`, 'http://127.0.0.1:19']
+    const before = `http://127.0.0.1:${9 + turn}`
+    const after = 'http://127.0.0.1:19'
     const { member, members } = await withRetries(() => admin.addLearner([before]))
     t.matchStrict(member, { name: '', peerUrls: [before], learner: true })
     t.strictSame(new Set(members.map(({ id }) => id)), new Set([status.member, member.id]))

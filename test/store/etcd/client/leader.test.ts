@@ -23,7 +23,8 @@ void t.test('writes resume after the etcd leader is killed, and none is lost or 
     stores.flatMap((store, i) => (i === leading ? [] : [[store, followers[i]] as const]))[0] ?? []
   if (store === undefined || follower === undefined) throw new Error('a follower was expected')
   const results = new Map<string, string>()
-  let [stop, done] = [false, 0]
+  let stop = false
+  let done = 0
   const writers = Array.from({ length: 10 }, async (_, writer) => {
     for (let i = 0; !stop; i++) {
       const key = `w/${writer}/${i}`

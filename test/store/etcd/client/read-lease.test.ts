@@ -57,7 +57,9 @@ void t.test(
     const never = { takesLease: false }
     const others = [await server(t, etcd.socket, peers, 'b', never), await server(t, etcd.socket, peers, 'c', never)]
     await acquireLease(holder)
-    let [shown, running, stalled] = [0, true, false]
+    let shown = 0
+    let running = true
+    let stalled = false
     const show = (at: number): void => {
       shown = Math.max(shown, at)
     }
@@ -130,7 +132,8 @@ void t.test(
   async t => {
     const etcd = await startEtcd(t)
     const peers = new MemoryPeers(seeded(2))
-    const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
+    const slow = await server(t, etcd.socket, peers, 'a')
+    const other = await server(t, etcd.socket, peers, 'b')
     await acquireLease(slow)
     // The holder still renews the lease in etcd, but its peers cannot reach it.
     peers.cut('a')
@@ -187,7 +190,8 @@ void t.test(
 void t.test('an idle server releases the lease for quorum-free reads; a peer gets it if the holder stops', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
-  const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
+  const one = await server(t, etcd.socket, peers, 'a')
+  const other = await server(t, etcd.socket, peers, 'b')
   await acquireLease(one)
   await until('the lease is released', () => one.events.some(message => message.includes('released the read lease')))
   await acquireLease(one)

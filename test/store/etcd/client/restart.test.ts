@@ -15,7 +15,8 @@ void t.test('no acknowledged write is lost or applied twice when etcd is killed 
   let stop = false
   // Each writer increments its own key with check-and-set, and reads the key again after an unknown outcome.
   const writers = Array.from({ length: 20 }, async (_, writer) => {
-    let [known, count] = [0, 0]
+    let known = 0
+    let count = 0
     while (!stop) {
       const key = `count/${writer}`
       try {
@@ -61,7 +62,8 @@ void t.test('no write fails when writes are paused for a planned etcd restart', 
   }
   const { store } = opened(t, [], { connection: { endpoints: [etcd.socket], setWritePauser } })
   await loadAndWatch(store)
-  let [stop, done] = [false, 0]
+  let stop = false
+  let done = 0
   const writers = Array.from({ length: 10 }, async (_, writer) => {
     for (let i = 0; !stop; i++) {
       const key = `w/${writer}/${i}`

@@ -92,7 +92,8 @@ void t.test('the etcd JWT is renewed when users change, and when authentication 
 void t.test('the store connects to etcd with mutual TLS, and a client without a certificate cannot', async t => {
   const { cert, key } = await testCertificate('localhost')
   const directory = temporaryDirectory(t)
-  const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')]
+  const certFile = join(directory, 'cert.pem')
+  const keyFile = join(directory, 'key.pem')
   writeFileSync(certFile, cert)
   writeFileSync(keyFile, key)
   const port = await freePort()

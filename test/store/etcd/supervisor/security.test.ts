@@ -108,7 +108,8 @@ void t.test('etcd members switch from plaintext to TLS and back, one at a time',
 })
 
 void t.test('etcd members rotate their encryption key, and load its certificate without a restart', async t => {
-  const [previous, next] = [newKey(), newKey()]
+  const previous = newKey()
+  const next = newKey()
   const { members, use } = await pair(t, [previous])
   const ids = [previous, next].map(key => readEncryptionKey(key).id)
   use([previous, next], true)

@@ -42,7 +42,8 @@ export class TransactionLimits {
       return
     }
     this.#probed = true
-    let [accepted, rejected] = [minOperations, rejectedSize]
+    let accepted = minOperations
+    let rejected = rejectedSize
     while (accepted + 1 < rejected) {
       const middle = (accepted + rejected) >>> 1
       if (await this.#accepts(middle)) accepted = middle

@@ -50,7 +50,9 @@ export class CommitQueue {
     const batchFootprint = new BatchFootprint()
     const selected: PendingCommit[] = []
     const skipped: PendingCommit[] = []
-    let [bytes, largest, index] = [0, 0, 0]
+    let bytes = 0
+    let largest = 0
+    let index = 0
     for (; index < this.#waiting.length && index < maxScanned; index++) {
       const commit = this.#waiting[index]
       if (commit === undefined) break
@@ -95,7 +97,8 @@ export class CommitQueue {
 
 function batchOf(commits: readonly PendingCommit[]): CommitBatch {
   const batchFootprint = new BatchFootprint()
-  let [bytes, largest] = [0, 0]
+  let bytes = 0
+  let largest = 0
   for (const { footprint, encoded } of commits) {
     batchFootprint.add(footprint)
     bytes += encoded.bytes

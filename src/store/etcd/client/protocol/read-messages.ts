@@ -42,16 +42,23 @@ export const decodeMessage = <Response>(read: MessageDecoder<Response>, bytes: B
 const varintTag = (field: number): number => field * 8
 const bytesTag = (field: number): number => field * 8 + 2
 
-const [varint1, varint2, varint3, varint4, varint5] = [
-  varintTag(1),
-  varintTag(2),
-  varintTag(3),
-  varintTag(4),
-  varintTag(5),
-]
-const [varint6, varint7, varint9, varint10] = [varintTag(6), varintTag(7), varintTag(9), varintTag(10)]
-const [bytes1, bytes2, bytes3, bytes4, bytes5] = [bytesTag(1), bytesTag(2), bytesTag(3), bytesTag(4), bytesTag(5)]
-const [bytes6, bytes8, bytes11] = [bytesTag(6), bytesTag(8), bytesTag(11)]
+const varint1 = varintTag(1)
+const varint2 = varintTag(2)
+const varint3 = varintTag(3)
+const varint4 = varintTag(4)
+const varint5 = varintTag(5)
+const varint6 = varintTag(6)
+const varint7 = varintTag(7)
+const varint9 = varintTag(9)
+const varint10 = varintTag(10)
+const bytes1 = bytesTag(1)
+const bytes2 = bytesTag(2)
+const bytes3 = bytesTag(3)
+const bytes4 = bytesTag(4)
+const bytes5 = bytesTag(5)
+const bytes6 = bytesTag(6)
+const bytes8 = bytesTag(8)
+const bytes11 = bytesTag(11)
 
 const defaultHeader: ResponseHeader = { revision: 0, raftTerm: 0 }
 const defaultHeaderWithIds: HeaderWithIds = { clusterId: '0', memberId: '0', revision: '0' }
@@ -213,7 +220,8 @@ export const readLeaseRevoke: MessageDecoder<LeaseRevokeResponse> = reader => {
 }
 
 export const readKeepAlive: MessageDecoder<KeepAliveResponse> = reader => {
-  let [ID, TTL] = ['0', '0']
+  let ID = '0'
+  let TTL = '0'
   while (reader.more) {
     const tag = reader.tag()
     if (tag === varint2) ID = reader.signedId()
@@ -260,7 +268,8 @@ export const readMemberList: MessageDecoder<MemberListResponse> = reader => {
 }
 
 const readAlarmMember: MessageDecoder<AlarmResponse['alarms'][number]> = reader => {
-  let [memberID, alarm] = ['0', 0]
+  let memberID = '0'
+  let alarm = 0
   while (reader.more) {
     const tag = reader.tag()
     if (tag === varint1) memberID = reader.id()
@@ -281,8 +290,15 @@ export const readAlarm: MessageDecoder<AlarmResponse> = reader => {
 }
 
 export const readStatus: MessageDecoder<StatusResponse> = reader => {
-  let [header, version, dbSize, dbSizeInUse, leader] = [defaultHeaderWithIds, '', '0', '0', '0']
-  let [raftIndex, raftTerm, raftAppliedIndex, isLearner] = ['0', '0', '0', false]
+  let header = defaultHeaderWithIds
+  let version = ''
+  let dbSize = '0'
+  let dbSizeInUse = '0'
+  let leader = '0'
+  let raftIndex = '0'
+  let raftTerm = '0'
+  let raftAppliedIndex = '0'
+  let isLearner = false
   const errors: string[] = []
   while (reader.more) {
     const tag = reader.tag()

@@ -91,7 +91,8 @@ function endsBefore(bytes: Buffer, offsets: readonly number[], index: number): b
 async function* chunksOf(file: string): AsyncGenerator<{ readonly bytes: Buffer; readonly offsets: number[] }> {
   const handle = await open(file)
   try {
-    let [position, size] = [0, chunkBytes]
+    let position = 0
+    let size = chunkBytes
     while (size <= maxChunkBytes) {
       const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(size), 0, size, position)
       const bytes = buffer.subarray(0, bytesRead)

@@ -32,7 +32,11 @@ export function seedDatabase(revision: number): Buffer {
 }
 
 function metaPage(id: number): Buffer {
-  const [magic, version, flags, sequence, transaction] = [0xed0cdaed, 2, 0, 0, id]
+  const magic = 0xed0cdaed
+  const version = 2
+  const flags = 0
+  const sequence = 0
+  const transaction = id
   const meta = Buffer.concat([
     ...[magic, version, pageSize, flags].map(value => uint(4, value)),
     ...[pages.root, sequence, pages.freelist, pages.count, transaction].map(value => uint(8, value)),

@@ -20,7 +20,8 @@ void t.test('gRPC messages of any size round-trip with any HTTP/2 window size an
     { initialWindowSize: 10, maxConcurrentStreams: 2 },
     { initialWindowSize: 5000, maxConcurrentStreams: 1, maxFrameSize: 100_000 },
   ]) {
-    let [open, most] = [0, 0]
+    let open = 0
+    let most = 0
     const endpoint = await node(t, settings, stream => {
       most = Math.max(most, ++open)
       const pieces: Buffer[] = []

@@ -24,7 +24,9 @@ void t.test('the last discarded data and all diverged data are retained, and eac
 void t.test("a locked directory cannot be locked again, and a release does not remove another's lock", async t => {
   const directory = temporaryDirectory(t)
   const open = () => new LockedDirectory(directory, new FakeClock(), new RecordingLog(), () => undefined)
-  const [first, second, third] = [open(), open(), open()]
+  const first = open()
+  const second = open()
+  const third = open()
   const locked = { code: 'ETCD_LOCKED' }
   first.acquire()
   t.throws(second.acquire.bind(second), locked)
