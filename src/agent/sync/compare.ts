@@ -17,6 +17,7 @@ import { checkData, serviceData } from './catalog-data.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
+import type { SyncEntry } from './denial-log.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
 export type ConsulService = Omit<ServiceData, 'node'> | undefined
@@ -30,7 +31,7 @@ const isClusterManaged = (id: string, local: HealthReads, consulService: ConsulS
 
 /** A catalog entry of this node that was changed externally and is being corrected. */
 export interface Correction {
-  readonly entry: string
+  readonly entry: SyncEntry
   /** Where the entry is declared: `conf/web.json:4`, `api`, or `nobody` if this agent does not know it. */
   readonly owner: string
   readonly reason: 'changed by someone else' | 'missing in the catalog' | 'registered by someone else'
@@ -96,7 +97,7 @@ function compareServices(local: HealthReads, remote: NodeContents, node: string,
     if (stored !== undefined && sameService(stored, desired)) continue
     put.push(desired)
     corrections.push({
-      entry: `service ${id}`,
+      entry: { kind: 'service', id },
       owner: originText(origin),
       reason: stored === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
@@ -112,9 +113,13 @@ function compareServices(local: HealthReads, remote: NodeContents, node: string,
     && !isServerService(storedConsulService)
   ) {
     put.push({ ...options.consulService, node })
-    corrections.push({ entry: `service ${storedConsulService.id}`, owner: 'nobody', reason: 'changed by someone else' })
+    corrections.push({
+      entry: { kind: 'service', id: storedConsulService.id },
+      owner: 'nobody',
+      reason: 'changed by someone else',
+    })
   }
-  corrections.push(...remove.map(id => unknownEntry(`service ${id}`)))
+  corrections.push(...remove.map(id => unknownEntry({ kind: 'service', id })))
   return { put, remove, corrections, tags }
 }
 
@@ -132,13 +137,13 @@ function compareChecks(local: HealthReads, remote: NodeContents, node: string, o
     put.push(desired)
     if (same || stored?.output === rebootedOutput) continue
     corrections.push({
-      entry: `check ${id}`,
+      entry: { kind: 'check', id },
       owner: originText(check.origin),
       reason: stored === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
   }
   const remove = remote.checks.filter(check => isForeign(check, local, options.consulService)).map(check => check.id)
-  corrections.push(...remove.map(id => unknownEntry(`check ${id}`)))
+  corrections.push(...remove.map(id => unknownEntry({ kind: 'check', id })))
   return { put, remove, corrections }
 }
 
@@ -160,7 +165,11 @@ const isForeign = (check: Check, local: HealthReads, consulService: ConsulServic
   && !isClusterManaged(check.serviceId, local, consulService)
   && !local.checks().has(check.id)
 
-const unknownEntry = (entry: string): Correction => ({ entry, owner: 'nobody', reason: 'registered by someone else' })
+const unknownEntry = (entry: SyncEntry): Correction => ({
+  entry,
+  owner: 'nobody',
+  reason: 'registered by someone else',
+})
 
 const sameService = (stored: Service, desired: ServiceData): boolean =>
   serviceFields.equal(withMaps(stored), withMaps(desired), ['node'])

@@ -5,7 +5,10 @@ import type { Logger } from '../../lib/telemetry/index.js'
 /** Maximum entries listed in one log line. The rest are counted. */
 const namedEntries = 20
 
-export const entryName = ({ kind, id }: Pick<DeniedSyncEntry, 'kind' | 'id'>): string => `${kind} ${id}`
+export type SyncEntry = Pick<DeniedSyncEntry, 'kind' | 'id'>
+
+/** The name of an entry in the log, such as `service web`. It also serves as a key. */
+export const entryName = ({ kind, id }: SyncEntry): string => `${kind} ${id}`
 
 /** The services and checks of a request, named by {@link entryName}. */
 export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
@@ -33,9 +36,9 @@ export class SyncDenials {
     return [...this.#denied.values()]
   }
 
-  /** Whether the last sync of an entry, such as `service web`, was denied. */
-  has(entry: string): boolean {
-    return this.#denied.has(entry)
+  /** Whether the last sync of an entry was denied. */
+  has(entry: SyncEntry): boolean {
+    return this.#denied.has(entryName(entry))
   }
 
   /** Returns the denied entries that a request does not try again. */

@@ -16,7 +16,7 @@ import type { LocalChange } from '../local-state.js'
 import { compare, isEmpty, removalsOfRenamed, sameNode, union, type Correction, type ConsulService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
-import { entryName, SyncDenials } from './denial-log.js'
+import { entryName, SyncDenials, type SyncEntry } from './denial-log.js'
 import { isWorking, next, type SyncEvent, type AntiEntropyState } from './state.js'
 import { UnitWriter } from './unit-writer.js'
 
@@ -328,17 +328,19 @@ export class Sync {
     const all = union(changes, localChanges(this.#deps, services, checks))
     const isNodeCurrent = sameNode(remote, desired)
     // A previously denied entry is not an external change.
-    const isAllowed = (entry: string): boolean => !this.#denials.has(entry)
+    const isAllowed = (entry: SyncEntry): boolean => !this.#denials.has(entry)
     const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
     this.#denials.record('all', await this.#writer.write(all, !isNodeCurrent))
-    const outdated = removalsOfRenamed(all, remote, id => !isAllowed(`service ${id}`))
+    const outdated = removalsOfRenamed(all, remote, id => !isAllowed({ kind: 'service', id }))
     if (!isEmpty(outdated)) await this.#writer.write(outdated, false)
     const retained = new Set(this.#writer.retained.map(entryName))
     this.#report(
       external.filter(
         ({ entry, reason }) =>
           // An entry that ACLs hide from this agent may still exist.
-          isAllowed(entry) && !retained.has(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
+          isAllowed(entry)
+          && !retained.has(entryName(entry))
+          && !(remote.leftOut === true && reason === 'missing in the catalog'),
       ),
     )
     log.debug('compared this node with the catalog', {
@@ -359,15 +361,14 @@ export class Sync {
       ? corrections
       : corrections.filter(({ reason }) => reason === 'registered by someone else')
     this.#corrections.add(reported.length)
+    const { log } = this.#deps
     for (const correction of reported.slice(0, loggedCorrections)) {
-      if (this.#syncedFully) this.#deps.log.warn('corrected an entry of this node in the catalog', { ...correction })
-      else
-        this.#deps.log.info('removed an entry of this node that is not declared any more', { entry: correction.entry })
+      const entry = entryName(correction.entry)
+      if (this.#syncedFully) log.warn('corrected an entry of this node in the catalog', { ...correction, entry })
+      else log.info('removed an entry of this node that is not declared any more', { entry })
     }
     if (reported.length > loggedCorrections)
-      this.#deps.log.warn('corrected more entries of this node in the catalog', {
-        count: reported.length - loggedCorrections,
-      })
+      log.warn('corrected more entries of this node in the catalog', { count: reported.length - loggedCorrections })
   }
 
   /** Never postpones a full sync, which a steady stream of changes would do forever. */
@@ -388,8 +389,8 @@ export class Sync {
   }
 }
 
-const isLocalChange = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
-  entry.startsWith('service ') ? services.has(entry.slice(8)) : checks.has(entry.slice(6))
+const isLocalChange = ({ kind, id }: SyncEntry, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
+  kind === 'service' ? services.has(id) : checks.has(id)
 
 /** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
 const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)

@@ -27,7 +27,7 @@ function corrections(serviceChange: object, checkChange: object, ignoreOutput = 
   }
   const result = compare(local, remote, own, { ignoreOutput, consulService: undefined })
   const written = [...result.changes.put.services, ...result.changes.put.checks].map(({ id }) => id)
-  return { written, reasons: result.corrections.map(({ entry, reason }) => `${entry}: ${reason}`) }
+  return { written, reasons: result.corrections.map(({ entry, reason }) => `${entry.kind} ${entry.id}: ${reason}`) }
 }
 
 t.test('a full anti-entropy sync writes nothing if the catalog matches, treating null as an empty map', async t => {
