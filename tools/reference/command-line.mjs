@@ -1,17 +1,26 @@
 // Generates the CLI reference from the same help texts as -h, the man pages and shell completion.
-import { anchor, blocks, code, fenced, plain, table, toHeading } from './markdown.mjs'
+import { blocks, code, fenced, listed, mergedRows, plain, table, toHeading } from './markdown.mjs'
 
 const introduction = `# Command line
 
 The same text is available from \`muster COMMAND -h\` and, if you installed a package, from \`man muster-COMMAND\`. Options start with one or two dashes and must come
 before the arguments. Give an option's value after \`=\` or as the next argument. The exit code is 0 on success, 1 on failure and 127 for an unknown
-command. Commands with other exit codes list them.
+command. Commands with other exit codes list them. Most commands accept the [options to reach an agent](#options-to-reach-an-agent), which their sections do not repeat.
 
 A boolean option accepts a value only after \`=\`, as in \`-wan=false\`. If an argument starts with a dash and is also the name of an option, write \`--\` before the first argument.
 
 An argument that a command does not expect is a usage error, and nothing changes. Only commands that list everything, such as \`members\`, ignore it with a note. An option that selects a target, such as \`-service\` of \`maint\`, rejects an empty value, so that an unset shell variable does not select everything. It also rejects a second value.
 
 \`-format=json\` prints machine-readable JSON with field names in the style of the [API](http-api.md), such as \`NodeName\` and \`ID\`. Settings use their configuration keys, such as \`node_name\`.`
+
+/** An option that this many commands accept is described once, before the commands. */
+const manyCommands = 6
+
+/** A command that repeats this many options of an earlier command in its group refers to that command. */
+const manyOptions = 4
+
+/** The shared options that a command's section names. For the other ones, their own section lists the commands. */
+const namedInSections = ['datacenter', 'stale']
 
 /**
  * @param commands each command's name, summary and definition
@@ -21,12 +30,8 @@ An argument that a command does not expect is a usage error, and nothing changes
  * @param usageOf formats an option as the help does
  */
 export function commandLinePage({ commands, tasks, similarNames, shared, usageOf }) {
-  const options = flags =>
-    table(
-      ['option', 'description'],
-      flags.map(flag => [code(usageOf(flag)), plain(flag.help)]),
-    )
-  const groupOf = ({ name }) => name.split(' ')[0]
+  const all = commands.map(({ name, command }) => ({ name, command, options: optionsOf(command.flags, usageOf) }))
+  const groups = optionGroups(all, shared, usageOf)
   return blocks(
     introduction,
     '## Commands by task',
@@ -37,13 +42,66 @@ export function commandLinePage({ commands, tasks, similarNames, shared, usageOf
       ),
     ),
     commandTable('Similar names', similarNames),
-    shared.map(({ heading, flags }) => blocks(`## ${heading}`, options(flags))),
-    [...new Set(commands.map(groupOf))].flatMap(group => {
-      const members = commands.filter(one => groupOf(one) === group)
+    groups.map(group =>
+      blocks(`## ${group.heading}`, !group.isNamed && acceptedBy(group, all), optionTable(group.options)),
+    ),
+    [...new Set(all.map(groupOf))].flatMap(group => {
+      const members = all.filter(one => groupOf(one) === group)
       return members.length === 1 && members[0].name === group
-        ? section('##', members[0], shared, options)
-        : [`## ${group}`, ...members.map(member => section('###', member, shared, options))]
+        ? section('##', members[0], groups, [])
+        : [`## ${group}`, ...members.map((member, at) => section('###', member, groups, members.slice(0, at)))]
     }),
+  )
+}
+
+const groupOf = ({ name }) => name.split(' ')[0]
+
+const optionsOf = (flags, usageOf) => flags.map(flag => ({ name: flag.name, usage: usageOf(flag), help: flag.help }))
+
+const has = ({ options }, option) => options.some(({ usage, help }) => usage === option.usage && help === option.help)
+
+const hasAll = (command, { options }) => options.every(option => has(command, option))
+
+/** Returns the groups of options that are described once. `isNamed` means that each command names those it accepts. */
+function optionGroups(all, shared, usageOf) {
+  const groups = shared.map(({ heading, flags }) => ({
+    heading,
+    options: optionsOf(flags, usageOf),
+    isNamed: flags.every(({ name }) => namedInSections.includes(name)),
+  }))
+  const others = { heading: 'Other shared options', options: [], isNamed: true }
+  for (const option of all.flatMap(({ options }) => options)) {
+    const isFrequent = all.filter(command => has(command, option)).length >= manyCommands
+    if (isFrequent && ![...groups, others].some(group => has(group, option))) others.options.push(option)
+  }
+  return [...groups, others]
+}
+
+/** Says which commands accept all options of a group. */
+function acceptedBy(group, all) {
+  const accepting = all.filter(command => hasAll(command, group))
+  const others = all.filter(command => !accepting.includes(command))
+  return accepting.length > others.length
+    ? `Every command accepts these options, except ${listed(commandNames(others, all))}.`
+    : `These options are accepted by ${listed(commandNames(accepting, all))}.`
+}
+
+/** Names some of the commands, and abbreviates a group of which at most one command is missing. */
+const commandNames = (some, all) =>
+  [...new Set(some.map(groupOf))].flatMap(group => {
+    const members = some.filter(one => groupOf(one) === group)
+    const missing = all.filter(one => groupOf(one) === group && !members.includes(one))
+    if (members.length <= 3 || missing.length > 1) return members.map(({ name }) => code(name))
+    return `the ${code(group)} commands${missing.map(({ name }) => ` other than ${code(name)}`).join('')}`
+  })
+
+/** Options that have no effect for the same reason share a row. */
+function optionTable(options) {
+  const rows = options.map(({ usage, help }) => [code(usage), plain(help)])
+  const isIgnored = ([, help]) => help.includes('no effect')
+  return table(
+    ['option', 'description'],
+    [...rows.filter(row => !isIgnored(row)), ...mergedRows(rows.filter(isIgnored))],
   )
 }
 
@@ -56,18 +114,27 @@ const commandTable = (title, rows) =>
     ),
   )
 
-function section(level, { name, command }, shared, options) {
-  const isShared = flag => shared.some(({ flags }) => flags.includes(flag))
-  const own = command.flags.filter(flag => !isShared(flag))
-  const others = shared.filter(({ flags }) => flags.some(flag => command.flags.includes(flag)))
+/** @param earlier the commands of the same group that precede this one on the page */
+function section(level, entry, groups, earlier) {
+  const { name, command, options } = entry
+  const own = options.filter(option => !groups.some(group => has(group, option)))
+  const model = earlier.find(other => own.filter(option => has(other, option)).length >= manyOptions)
+  const repeated = own.filter(option => model !== undefined && has(model, option))
+  const described = own.filter(option => !repeated.includes(option))
+  const named = groups
+    .filter(group => group.isNamed || !hasAll(entry, group))
+    .flatMap(group =>
+      group.options.filter(option => has(entry, option)).map(option => toHeading(flagName(option), group.heading)),
+    )
+  const examples = command.examples.filter(example => !repeatsUsage(name, example))
   return blocks(
     `${level} ${name}`,
     code(`muster ${command.usage}`),
     plain(command.description),
-    command.examples.length > 0 && fenced('sh', exampleLines(command.examples)),
-    own.length > 0 && options(own),
-    others.length > 0
-      && `${own.length > 0 ? 'Also accepts' : 'Accepts'} the ${others.map(({ heading }) => `[${heading.toLowerCase()}](${anchor(heading)})`).join(', ')}.`,
+    examples.length > 0 && fenced('sh', exampleLines(examples)),
+    described.length > 0 && optionTable(described),
+    model && `See ${toHeading(code(model.name), model.name)} for the options ${listed(repeated.map(flagName))}.`,
+    named.length > 0 && `${own.length > 0 ? 'Also accepts' : 'Accepts'} ${listed(named)}.`,
     command.exits
       && table(
         ['exit code', 'meaning'],
@@ -75,6 +142,13 @@ function section(level, { name, command }, shared, options) {
       ),
   )
 }
+
+const flagName = ({ name }) => code(`-${name}`)
+
+/** Whether an example says only what the usage line and the shared options say. */
+const repeatsUsage = (name, [line, meaning]) =>
+  (line === `muster ${name}` && /^(?:all \w+)?$/.test(meaning))
+  || (line === `muster ${name} -format=json` && meaning === 'for scripts')
 
 /** Formats example commands with trailing comments, aligned unless a command is very long. */
 function exampleLines(examples) {

@@ -24,5 +24,18 @@ export const anchor = heading => `#${heading.toLowerCase().replaceAll(' ', '-')}
 /** A link to a heading of the same page. */
 export const toHeading = (text, heading = text) => `[${text}](${anchor(heading)})`
 
+/** Joins the items of a list in a sentence: "a, b and c". */
+export const listed = items => [items.slice(0, -1).join(', '), items.at(-1)].filter(Boolean).join(' and ')
+
+/** Formats rows of a name and a description. Names with the same description share a row. */
+export const mergedRows = rows =>
+  [...new Set(rows.map(([, text]) => text))].map(text => [
+    rows
+      .filter(([, other]) => other === text)
+      .map(([name]) => name)
+      .join(', '),
+    text,
+  ])
+
 /** Joins blocks with blank lines, omitting empty ones. */
 export const blocks = (...parts) => parts.flat().filter(Boolean).join('\n\n')
