@@ -1,6 +1,6 @@
 // Generates the HTTP API reference from the route definitions and recorded requests and responses.
 import { exchangesOf } from './exchanges.mjs'
-import { anchor, blocks, code, fenced, table } from './markdown.mjs'
+import { anchor, blocks, code, fenced, listed, table } from './markdown.mjs'
 
 /** Pages and their path prefixes. An endpoint belongs to the first page that matches. */
 const areas = [
@@ -61,7 +61,7 @@ const entriesOf = routes =>
 
 const request = ({ methods, path }) => methods.map(method => code(`${method} ${path}`)).join(', ')
 
-const overview = (pages, { common, waiting, freshness, cached }) =>
+const overview = (pages, { common, waiting, freshness, cached, filter, nodeMeta, near }) =>
   blocks(
     `# HTTP API
 
@@ -72,7 +72,7 @@ or a key. Request and response bodies are JSON unless noted, with field names su
 Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
 read services, granted by [ACL rules](../acls.md). List endpoints omit entries that the token cannot read, and then set \`X-Consul-Results-Filtered-By-ACLs\`. A request without a token never gets that header. It gets \`X-Muster-Results-May-Be-Filtered\` whenever its rules do not cover every possible entry. Some endpoints under \`/v1/agent\` also accept the agent's [local credential](../operations.md#operate-an-agent-without-a-token) in \`X-Muster-Local-Credential\`.
 
-Endpoints that accept \`dc\` are served by the servers of that datacenter. They also accept the long form \`datacenter\`, which takes precedence. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
+Endpoints that accept \`dc\` are served by the servers. Use \`dc\` to send the request to another datacenter. These endpoints also accept the long form \`datacenter\`, which takes precedence. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
 All other endpoints apply to the agent that receives the request.`,
     parameterTable(common),
     `With \`settled\`, a request never sees the catalog without the receiving agent's own services. It waits up to 5 seconds for a starting agent, and otherwise
@@ -108,8 +108,12 @@ An index means something only within one cluster's history. After a restore, a r
     parameterTable(Object.fromEntries(Object.entries(waiting).filter(([name]) => freshness[name] === undefined))),
     `## Consistency modes
 
-By default, a response reflects every write that was acknowledged before the request. These parameters change that:`,
+By default, a response reflects every write that was acknowledged before the request. An endpoint that supports consistency modes accepts the following parameters, but \`cached\` only if its description names it.`,
     parameterTable({ ...freshness, ...cached }),
+    `## Filtering and sorting
+
+An endpoint accepts one of these parameters if its description names it.`,
+    parameterTable({ ...filter, ...nodeMeta, ...near }),
     pages.map(({ file, title, entries }) =>
       blocks(
         `## ${title}`,
@@ -142,10 +146,12 @@ function areaPage({ title, entries }, parameters, exchangeOf) {
   )
 }
 
-function section({ methods, path, endpoint, operation }, { waiting, freshness, cached }, exchangeOf) {
+function section({ methods, path, endpoint, operation }, groups, exchangeOf) {
   const { summary, details, body, parameters = {} } = operation
-  const shared = { ...waiting, ...freshness, ...cached }
+  const { waiting, cached, filter, nodeMeta, near } = groups
+  const shared = { ...waiting, ...cached, ...filter, ...nodeMeta, ...near }
   const own = Object.fromEntries(Object.entries(parameters).filter(([name, text]) => shared[name] !== text))
+  const features = sharedFeatures(path, endpoint, parameters, groups)
   const { example, errors } = exchangeOf(endpoint, methods[0])
   if (parameters.index === waiting.index && example?.hasIndex === false)
     throw new Error(`${path} is documented as a blocking query, but its recorded response has no X-Consul-Index`)
@@ -155,12 +161,7 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
     details,
     [
       `- Required ACLs: ${requiredAcls(operation)}.`,
-      ...sharedLine(parameters, waiting, 'Blocking queries', 'blocking-queries', freshness),
-      ...sharedLine(parameters, { ...freshness, ...cached }, 'Consistency modes', 'consistency-modes', {}),
-      ...(endpoint.accepts === 'forwarded' ? ['- Use `dc` to query another datacenter.'] : []),
-      ...(endpoint.accepts === 'own-node' && !endpoint.servesExternalNodes
-        ? ['- Use `node` to forward the request to another agent.']
-        : []),
+      ...(features.length === 0 ? [] : [`- Supports ${listed(features)}.`]),
       ...(body === undefined ? [] : [`- Body: ${body}`]),
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),
@@ -174,10 +175,26 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
   )
 }
 
-/** Lists the shared parameters that an endpoint accepts, with a link to their description. */
-function sharedLine(parameters, group, meaning, fragment, others) {
-  const names = Object.keys(group).filter(name => others[name] === undefined && parameters[name] === group[name])
-  return names.length === 0 ? [] : [`- [${meaning}](../http-api.md#${fragment}): ${names.map(code).join(', ')}.`]
+/**
+ * Returns links to the shared parameters that an endpoint accepts.
+ * @throws Error if it accepts only some parameters of a feature, because the feature's name would then mislead
+ */
+function sharedFeatures(path, endpoint, parameters, { waiting, freshness, cached, filter, nodeMeta, near }) {
+  const link = (text, fragment) => `[${text}](../http-api.md#${fragment})`
+  const accepted = group => Object.keys(group).filter(name => parameters[name] === group[name])
+  const feature = (group, text) => {
+    const count = accepted(group).length
+    if (count > 0 && count < Object.keys(group).length) throw new Error(`${path} supports ${text} only in part`)
+    return count > 0 && link(text, text.replace(' ', '-'))
+  }
+  return [
+    feature({ index: waiting.index, wait: waiting.wait }, 'blocking queries'),
+    feature(freshness, 'consistency modes'),
+    ...accepted(cached).map(name => link(code(name), 'consistency-modes')),
+    ...accepted({ ...filter, ...nodeMeta, ...near }).map(name => link(code(name), 'filtering-and-sorting')),
+    endpoint.accepts === 'forwarded' && link(code('dc'), 'common-parameters'),
+    endpoint.accepts === 'own-node' && !endpoint.servesExternalNodes && link(code('node'), 'common-parameters'),
+  ].filter(Boolean)
 }
 
 function requiredAcls({ requires, filtersBy }) {
@@ -185,5 +202,5 @@ function requiredAcls({ requires, filtersBy }) {
     requires === 'nothing' ? 'none' : (requires.checkedByHandler ?? code(`${requires.resource}:${requires.access}`))
   if (filtersBy === 'nothing') return needed
   const seen = filtersBy.filter(one => one !== 'secrets').map(one => code(`${one}:read`))
-  return `${needed}; results are filtered by ${seen.join(' and ')}`
+  return `${needed}; results are filtered by ${listed(seen)}`
 }
