@@ -123,16 +123,29 @@ const shortened = text => (text.length > longestText ? `${text.slice(0, longestT
 
 /** Errors that are common to all endpoints and documented in the overview. */
 const commonErrors =
-  /^(?:Permission denied|ACL not found$|ACL support disabled|method \w+ not allowed|No path to datacenter|Access is restricted)/
+  /^(?:Permission denied|ACL not found$|ACL support disabled|method \w+ not allowed|No path to datacenter|Access is restricted|Endpoint is blocked)/
+
+/** Errors with status 400 that say no more than the overview does about that status. */
+const malformedRequests = [
+  /^(?:Bad request: )?Missing /,
+  /^(?:Invalid value for|Invalid index|Invalid wait time|Cannot specify \?stale with)/,
+  /decode failed|decoding failed|Error parsing|Failed to parse body/,
+  /in URL and payload do not match$/,
+]
+
+/** @param hasBody whether the request had a body, in which case a missing name is a required field of that body */
+const isMalformed = (status, text, hasBody) =>
+  status === 400 && !(hasBody && text.startsWith('Missing ')) && malformedRequests.some(pattern => pattern.test(text))
 
 /** Returns the errors as status and message. Of messages that differ only in names and numbers, keeps the first. */
 function errorsOf(all) {
-  const errors = all.flatMap(({ expect: { status, body } }) =>
+  const errors = all.flatMap(({ http, expect: { status, body } }) =>
     status >= 400
     && typeof body === 'string'
     && body !== ''
     && !/<any>| elements>/.test(body)
     && !commonErrors.test(body)
+    && !isMalformed(status, body, http.body !== undefined)
       ? [[status, shortened(realistic(body).replaceAll(/\s+/g, ' '))]]
       : [],
   )

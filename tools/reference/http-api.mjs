@@ -83,11 +83,14 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
     table(
       ['status', 'meaning'],
       [
-        ['400', 'invalid parameter or body, including the Consul Enterprise parameters `ns` and `partition`'],
+        [
+          '400',
+          'the path lacks a name or ID; the body cannot be decoded, or has another name or ID than the path; or a parameter is missing or invalid, such as `stale` together with `consistent`, or the Consul Enterprise parameters `ns` and `partition`',
+        ],
         ['401', '`ACL support disabled`: an ACL endpoint was called while ACLs are disabled'],
         [
           '403',
-          '`Permission denied`: the token lacks a permission; `ACL not found`: the token does not exist; `Access is restricted`: blocked by `http_config.allow_write_http_from`',
+          '`Permission denied`: the token lacks a permission; `ACL not found`: the token does not exist; `Access is restricted`: blocked by `http_config.allow_write_http_from`; `Endpoint is blocked by agent configuration`: blocked by `http_config.block_endpoints`',
         ],
         ['404', 'the endpoint or the requested object does not exist'],
         ['405', 'unsupported method; the `Allow` header lists the supported ones'],
