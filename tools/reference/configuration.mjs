@@ -1,5 +1,5 @@
 // Generates the configuration reference from schemas/ and the examples of the check kinds.
-import { blocks, code, fenced, table, toHeading } from './markdown.mjs'
+import { blocks, code, fenced, listed, table, toHeading } from './markdown.mjs'
 
 const durations = 'Write durations as `300ms`, `5s`, `2m` or `1h30m`; days are not supported.'
 
@@ -42,12 +42,12 @@ export function configurationPage(schema) {
 }
 
 function validateParts({ properties }, parts) {
-  const listed = parts.flatMap(([, keys]) => keys)
+  const assigned = parts.flatMap(([, keys]) => keys)
   const known = Object.keys(properties).filter(key => hasEffect(properties[key]))
   const errors = [
-    ...known.filter(key => !listed.includes(key)).map(key => `${key} is not in any section`),
-    ...listed.filter(key => !known.includes(key)).map(key => `${key} is unknown or has no effect`),
-    ...listed.filter((key, at) => listed.indexOf(key) !== at).map(key => `${key} is listed twice`),
+    ...known.filter(key => !assigned.includes(key)).map(key => `${key} is not in any section`),
+    ...assigned.filter(key => !known.includes(key)).map(key => `${key} is unknown or has no effect`),
+    ...assigned.filter((key, at) => assigned.indexOf(key) !== at).map(key => `${key} is listed twice`),
   ]
   if (errors.length > 0)
     throw new Error(`"x-parts" of schemas/agent.schema.json must assign each key to one section: ${errors.join('; ')}`)
@@ -63,13 +63,8 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     schemas.service.examples.map(example => fenced('json5', json5({ service: example }))),
     keyTable(schemas.service.properties),
     '## A check',
-    'A check defined in the `check` or `checks` key of a service belongs to that service. A check at the top level of a file belongs to the node, unless it sets `service_id`. One of these keys determines the kind of check:',
-    table(
-      ['kind', 'key', 'description'],
-      checkKinds.flatMap(({ name, targets }) =>
-        targets.map(key => [toHeading(name, headingOf(name)), code(key), properties[key].description]),
-      ),
-    ),
+    'A check defined in the `check` or `checks` key of a service belongs to that service. A check at the top level of a file belongs to the node, unless it sets `service_id`.',
+    `One of these keys determines the kind of check: ${checkKinds.flatMap(({ name, targets }) => targets.map(key => toHeading(code(key), headingOf(name)))).join(', ')}.`,
     'All checks support these keys:',
     tableOf(entryKeys),
     'Checks that the agent runs also support these keys:',
@@ -117,18 +112,33 @@ const keyRows = (properties, prefix) =>
     .flatMap(([name, key]) => {
       const full = `${prefix}${name}`
       const inner = key.items?.properties ?? key.additionalProperties?.properties
-      const below = key.properties ?? inner
+      const inherited = inheritedKeys(key, properties.defaults)
+      const below = Object.entries(key.properties ?? inner ?? {}).filter(([child]) => !inherited.includes(child))
       const separator = key.properties ? '.' : key.items ? '[].' : '.NAME.'
       const deprecated = key['x-deprecated'] === undefined ? '' : ` Deprecated: ${key['x-deprecated']}.`
+      const alsoAccepts =
+        inherited.length === 0
+          ? ''
+          : ` It accepts these keys of ${code(`${prefix}defaults`)}: ${listed(inherited.map(code))}.`
       const row = [
         code(documentedName(full)),
         valueOf(key),
         key.default === undefined || isEmpty(key.default) ? '' : code(JSON.stringify(key.default)),
         key['x-reload'] ?? '',
-        `${key.description ?? ''}${deprecated}${exampleOf(key)}`,
+        `${key.description ?? ''}${deprecated}${exampleOf(key)}${alsoAccepts}`,
       ]
-      return [row, ...(below === undefined ? [] : keyRows(below, `${full}${separator}`))]
+      return [row, ...keyRows(Object.fromEntries(below), `${full}${separator}`)]
     })
+
+/** Returns the names of an object's keys whose rows would be the same as in the object `defaults` beside it. */
+function inheritedKeys(key, defaults) {
+  if (defaults?.properties === undefined || key === defaults) return []
+  const rowsOf = ({ properties }, name) => JSON.stringify(keyRows({ [name]: properties[name] }, ''))
+  return Object.keys(key.properties ?? {}).filter(
+    name =>
+      hasEffect(key.properties[name]) && name in defaults.properties && rowsOf(key, name) === rowsOf(defaults, name),
+  )
+}
 
 const isEmpty = value => value === '' || (typeof value === 'object' && Object.keys(value).length === 0)
 
