@@ -1,7 +1,7 @@
 // Generates the page of differences from Consul, from the notes and the schemas' aliases and no-effect keys.
 import { documentedName } from './configuration.mjs'
 import { absentEndpoints, commandNotes, endpointNotes, ownCommands, ownEndpoints, keyNotes } from './consul-notes.mjs'
-import { anchor, blocks, code, plain, table } from './markdown.mjs'
+import { anchor, blocks, code, mergedRows, table } from './markdown.mjs'
 
 const introduction = `# Differences from Consul
 
@@ -22,7 +22,7 @@ replicas) are accepted but have no effect. Requests that specify a namespace, a 
 **Software written for Consul** needs only the agent's address. [Platforms and versions](platforms.md) lists the supported programs. consul-k8s is not among them.`
 
 /**
- * @param endpoints the path, summary and reference link of every endpoint
+ * @param endpoints the path and reference link of every endpoint
  * @throws Error if a note refers to an endpoint, command or key that does not exist
  */
 export function consulPage({ endpoints, commands, schemas }) {
@@ -38,30 +38,16 @@ export function consulPage({ endpoints, commands, schemas }) {
     table(
       ['path', 'difference'],
       [
-        ...Object.entries(endpointNotes).map(([path, note]) => [code(path), note]),
+        ...noteRows(endpointNotes),
         ...Object.entries(absentEndpoints).map(([path, note]) => [code(path), `**not supported**: ${note}`]),
       ],
     ),
-    'Available only in muster:',
-    table(['path', 'description'], ownRows(endpoints)),
+    `Only muster has these endpoints: ${ownLinks(endpoints).join(', ')}.`,
     '## Commands',
-    table(
-      ['command', 'difference'],
-      Object.entries(commandNotes).map(([name, note]) => [code(name), note]),
-    ),
-    'Available only in muster:',
-    table(
-      ['command', 'description'],
-      ownCommands.map(own => {
-        const { name, summary } = commands.find(({ name }) => name === own)
-        return [`[${code(name)}](command-line.md${anchor(name)})`, plain(summary)]
-      }),
-    ),
+    table(['command', 'difference'], noteRows(commandNotes)),
+    `Only muster has these commands: ${ownCommands.map(name => `[${code(name)}](command-line.md${anchor(name)})`).join(', ')}.`,
     '## Configuration keys',
-    table(
-      ['key', 'difference'],
-      Object.entries(keyNotes).map(([name, note]) => [code(name), note]),
-    ),
+    table(['key', 'difference'], noteRows(keyNotes)),
     '### Aliases',
     'Each key on the left is an older or alternative name of the key on the right.',
     table(
@@ -86,14 +72,19 @@ function assertKnown(what, noted, known) {
     throw new Error(`tools/reference/consul-notes.mjs has a note on ${unknown}, which is not a known ${what}`)
 }
 
-const ownRows = endpoints =>
+const noteRows = notes => mergedRows(Object.entries(notes).map(([name, note]) => [code(name), note]))
+
+/** Links each path to its first operation. */
+const ownLinks = endpoints =>
   ownEndpoints.flatMap(own => {
     const found = endpoints.filter(
       ({ path }) => path === own || (own.endsWith('*') && path.startsWith(own.slice(0, -1))),
     )
     if (found.length === 0)
       throw new Error(`tools/reference/consul-notes.mjs names ${own}, which is not a known endpoint`)
-    return found.map(({ path, summary, link }) => [code(path), `[${summary}](${link})`])
+    return found
+      .filter((one, at) => found.findIndex(({ path }) => path === one.path) === at)
+      .map(({ path, link }) => `[${code(path)}](${link})`)
   })
 
 /** Returns every key with its full name, without descending into keys that have no effect. */

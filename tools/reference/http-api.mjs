@@ -22,12 +22,11 @@ function pagesOf(routes) {
   return pages
 }
 
-/** Returns every endpoint with its summary and its link in the reference. */
+/** Returns every endpoint with its link in the reference. */
 export const endpointsOf = routes =>
   pagesOf(routes).flatMap(({ file, entries }) =>
     entries.map(({ path, operation: { summary } }) => ({
       path,
-      summary,
       link: `${file}${anchor(summary)}`,
     })),
   )

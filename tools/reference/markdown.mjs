@@ -27,7 +27,7 @@ export const toHeading = (text, heading = text) => `[${text}](${anchor(heading)}
 /** Joins the items of a list in a sentence: "a, b and c". */
 export const listed = items => [items.slice(0, -1).join(', '), items.at(-1)].filter(Boolean).join(' and ')
 
-/** Formats rows of a name and a description. Names with the same description share a row. */
+/** Merges the rows, each a name and a description, that have the same description. */
 export const mergedRows = rows =>
   [...new Set(rows.map(([, text]) => text))].map(text => [
     rows
