@@ -2,8 +2,6 @@
 
 const aliasPermissionNote =
   'an alias check requires read permission on its target, because it exposes the output of that target'
-const keyring =
-  'rejects a change that would disconnect an agent; unresponsive agents are counted as having no key; client agents receive join keys; rejected when `encrypt_verify_outgoing` is false, because keys would be sent in plaintext'
 
 /** Endpoints that Consul does not have. A trailing `*` matches all paths with that prefix. */
 export const ownEndpoints = [
@@ -94,7 +92,8 @@ export const endpointNotes = {
     'servers distribute events, so each agent receives an event at least once instead of at most once; `node`, `service` and `tag` have no effect, as in Consul',
   '/v1/query/*/execute': '`connect=true` returns no instances, since muster has no service mesh',
   '/v1/operator/raft/peer': 'rejected if the cluster would lose quorum',
-  '/v1/operator/keyring': keyring,
+  '/v1/operator/keyring':
+    'rejects a change that would disconnect an agent; unresponsive agents are counted as having no key; client agents receive join keys; rejected when `encrypt_verify_outgoing` is false, because keys would be sent in plaintext',
   '/v1/acl/create':
     'this and the other legacy ACL endpoints, which Consul removed in 1.11 and 1.15, remain under both values of `consul_version`',
   '/v1/internal/acl/authorize':
@@ -154,7 +153,7 @@ export const commandNotes = {
   'reload': 'waits for the result; if the configuration has errors, prints their positions and exits with 1',
   'kv delete':
     'rejects `-recurse` without a prefix, which is usually an unset shell variable; pass `""` to delete all keys',
-  'keyring': keyring,
+  'keyring': 'same as `/v1/operator/keyring`',
   'debug':
     'the archive contains no KV values, tokens or passwords; `-output` uses the same file names; has no `-since`',
   'login': 'has no `-aws-*` flags',
