@@ -84,7 +84,7 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
       [
         [
           '400',
-          'the path lacks a name or ID; the body cannot be decoded, or has another name or ID than the path; or a parameter is missing or invalid, such as `stale` together with `consistent`, or the Consul Enterprise parameters `ns` and `partition`',
+          'the path lacks a name or ID, or a parameter or the body is invalid. Examples are a body with another ID than the path, `stale` together with `consistent`, and the Consul Enterprise parameters `ns` and `partition`',
         ],
         ['401', '`ACL support disabled`: an ACL endpoint was called while ACLs are disabled'],
         [
@@ -110,11 +110,11 @@ An index means something only within one cluster's history. After a restore, a r
     parameterTable(Object.fromEntries(Object.entries(waiting).filter(([name]) => freshness[name] === undefined))),
     `## Consistency modes
 
-By default, a response reflects every write that was acknowledged before the request. An endpoint that supports consistency modes accepts the following parameters, but \`cached\` only if its description names it.`,
+By default, a response reflects every write that was acknowledged before the request. The following parameters change that. An endpoint that supports consistency modes accepts all of them except \`cached\`, which is listed separately for each endpoint.`,
     parameterTable({ ...freshness, ...cached }),
     `## Filtering and sorting
 
-An endpoint accepts one of these parameters if its description names it.`,
+Each endpoint lists which of these parameters it supports.`,
     parameterTable({ ...filter, ...nodeMeta, ...near }),
     pages.map(({ file, title, entries }) =>
       blocks(
