@@ -72,7 +72,7 @@ export default tseslint.config(
     rules: { 'muster/word-list': ['error', { allow: dnsTerms }] },
   },
   {
-    files: ['test/{drill,history}/**'],
+    files: ['test/system/{drill,history}/**'],
     rules: { 'muster/word-list': ['error', { allow: [...dnsTerms, 'fault', 'faults'] }] },
   },
   {

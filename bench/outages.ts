@@ -1,7 +1,7 @@
-import type { Product } from '../test/drill/deployment.js'
-import { Drill } from '../test/drill/drill.js'
-import { selectedFaults } from '../test/drill/faults.js'
-import { costsOf } from '../test/drill/rules.js'
+import type { Product } from '../test/system/drill/deployment.js'
+import { Drill } from '../test/system/drill/drill.js'
+import { selectedFaults } from '../test/system/drill/faults.js'
+import { costsOf } from '../test/system/drill/rules.js'
 import { commandOf } from './support/launch.js'
 import { options } from './support/options.js'
 

@@ -85,7 +85,7 @@ const testedBy =
 
 const forNameServers = fs.readdirSync('packaging/dns').map(name => fs.readFileSync(`packaging/dns/${name}`, 'utf8'))
 
-/** Name server snippets must be from packaging/dns, which test/packaging/name-servers.long.test.ts runs. */
+/** Name server snippets must be from packaging/dns, which test/system/packaging/name-servers.long.test.ts runs. */
 const lines: BlockValidator = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
@@ -110,10 +110,10 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   'yaml': (block, where) => {
     defaultLoadersSync['.yaml'](where, block.text)
     return testedBy(
-      'test/clusters/autoscaling.test.ts',
-      'test/packaging/ci.test.ts',
-      'test/e2e/compose.long.test.ts',
-      'test/packaging/ansible-example.long.test.ts',
+      'test/system/clusters/autoscaling.test.ts',
+      'test/system/packaging/ci.test.ts',
+      'test/system/e2e/compose.long.test.ts',
+      'test/system/packaging/ansible-example.long.test.ts',
     )(block, where)
   },
   'conf': lines,
@@ -121,7 +121,7 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   'json': (block, where) => (isRecording(where) ? [] : plainJson(block, where)),
   'text': recorded,
   'nginx': testedBy('test/ui/nginx.long.test.ts'),
-  'powershell': testedBy('test/packaging/powershell.long.test.ts'),
+  'powershell': testedBy('test/system/packaging/powershell.long.test.ts'),
   'ts': testedBy('test/client/readme.test.ts'),
   // Only diagrams may omit the language.
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),

@@ -63,7 +63,7 @@ const { default: t } = await import('tap')
 t.setTimeout(0)
 t.pipe(fs.createWriteStream(os.devNull))
 
-const drills = tasks.filter(({ names, unit }) => !unit && /^test\/(drill|operations)\//.test(names[0]))
+const drills = tasks.filter(({ names, unit }) => !unit && /^test\/system\/(drill|operations)\//.test(names[0]))
 // These check the time limits of a whole deployment, so only unit tests run beside them, at a lower priority.
 const besideDrills = drills.length === 0 ? [] : tasks.filter(task => task.unit)
 const others = tasks.filter(task => !drills.includes(task) && !besideDrills.includes(task))

@@ -19,6 +19,6 @@ jobs:
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - run: npm ci
       # Not through npm, whose wrapper for PowerShell can drop the arguments.
-      - run: node tools/test.mjs test/platform/smoke.test.ts
+      - run: node tools/test.mjs test/system/platform/smoke.test.ts
       - run: npm run test:unit
         if: ${{ !cancelled() }}

@@ -34,7 +34,7 @@ const decisions = {
   /** The command changes nothing, and its output has everything that the word could have selected. */
   note: [
     ...['info', 'version', 'members', 'services list', 'catalog datacenters', 'template status'],
-    // It rejects a path that the agent does not read; test/e2e/edits.test.ts has that case.
+    // It rejects a path that the agent does not read; test/system/e2e/edits.test.ts has that case.
     'reload',
     ...['operator raft list-peers', 'operator autopilot get-config', 'operator autopilot state'],
     ...['token', 'policy', 'role', 'auth-method', 'binding-rule', 'templated-policy'].map(noun => `acl ${noun} list`),

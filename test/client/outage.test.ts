@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Client } from '../../client/src/index.js'
-import { startSingleServer } from '../clusters/single-server.js'
+import { startSingleServer } from '../system/clusters/single-server.js'
 import { startApiStub } from '../support/api-stub.js'
 import { until } from '../support/until.js'
 import { recordingClient } from './recording-client.js'

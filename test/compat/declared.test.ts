@@ -1,6 +1,6 @@
 import t from 'tap'
-import { entriesOf, release, untilConflict, untilValues, writeStatus } from '../clusters/declared-servers.js'
-import { transferLeader } from '../clusters/transfer-leader.js'
+import { entriesOf, release, untilConflict, untilValues, writeStatus } from '../system/clusters/declared-servers.js'
+import { transferLeader } from '../system/clusters/transfer-leader.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'

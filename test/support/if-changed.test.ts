@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { importTool } from '../packaging/node-builds.js'
+import { importTool } from '../system/packaging/node-builds.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 

@@ -1,5 +1,5 @@
 import t, { Spawn, type Test } from 'tap'
-import { importTool } from '../packaging/node-builds.js'
+import { importTool } from '../system/packaging/node-builds.js'
 import { withoutNodeOptions } from './agent-process.js'
 
 interface Result {

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import t from 'tap'
-import { importTool } from '../packaging/node-builds.js'
+import { importTool } from '../system/packaging/node-builds.js'
 
 interface Options {
   readonly tests: readonly string[]

@@ -13,9 +13,9 @@ export const quickSystemTests = [
   'test/cli/commands.test.ts',
   'test/cli/json-format.test.ts',
   'test/compat/surface.test.ts',
-  'test/e2e/declared-keys.test.ts',
-  'test/e2e/overrides.test.ts',
-  'test/platform/smoke.test.ts',
+  'test/system/e2e/declared-keys.test.ts',
+  'test/system/e2e/overrides.test.ts',
+  'test/system/platform/smoke.test.ts',
   ...[
     'acl-dns',
     'agent-check-ttl',

@@ -66,9 +66,11 @@ function taskOf(names) {
 /** A model test, the search of operations and the random commits may be given any number of steps, and run them all. */
 function hasChosenLength(file) {
   const { MODEL_STEPS, OPERATIONS, OPERATIONS_SHORTEN, TEST_SEED } = process.env
-  if (file.startsWith('test/deployments/job/')) return isLong(file)
+  if (file.startsWith('test/system/deployments/job/')) return isLong(file)
   return Boolean(
-    file.startsWith('test/operations/') ? isLong(file) || OPERATIONS || OPERATIONS_SHORTEN || TEST_SEED : MODEL_STEPS,
+    file.startsWith('test/system/operations/')
+      ? isLong(file) || OPERATIONS || OPERATIONS_SHORTEN || TEST_SEED
+      : MODEL_STEPS,
   )
 }
 

@@ -21,7 +21,7 @@ export const free = [
   'completion',
   // Compares versions only if it may read the agent's version.
   'doctor',
-  // Takes no token. test/packaging/production.long.test.ts covers who may repeat it.
+  // Takes no token. test/system/packaging/production.long.test.ts covers who may repeat it.
   'init',
   'join-token generate',
   'keygen',
@@ -35,7 +35,7 @@ export const free = [
   'ready',
   'snapshot decode',
   'snapshot inspect',
-  // Shows what the token may read. test/clusters/fleet-status.test.ts covers that.
+  // Shows what the token may read. test/system/clusters/fleet-status.test.ts covers that.
   'status',
   'template reload',
   'template stop',

@@ -30,10 +30,10 @@ export interface SharedAgent {
 /** Empty here, since the tokens of tenants may write their services. */
 const deniedSyncs = '/v1/agent/sync'
 
-/** Empty here, since tenants have no files; test/e2e/overrides.test.ts checks what it shows to whom. */
+/** Empty here, since tenants have no files; test/system/e2e/overrides.test.ts checks what it shows to whom. */
 const overrides = '/v1/agent/overrides'
 
-/** Empty here; test/clusters/advisory-checks.test.ts checks what it shows to whom. */
+/** Empty here; test/system/clusters/advisory-checks.test.ts checks what it shows to whom. */
 const advisoryChecks = '/v1/agent/advisory-checks'
 
 /** Requires a name as a parameter; test/cli/explain-verdicts.test.ts checks what it shows to whom. */

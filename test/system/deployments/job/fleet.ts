@@ -1,0 +1,195 @@
+// @requires coreutils
+import fs from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Test } from 'tap'
+import type { ClusterAgent } from '../../../support/cluster-agent.js'
+import { newCluster, type Cluster } from '../../../support/cluster.js'
+import { commandLine } from '../../../support/command-line.js'
+import { loopbackAddress } from '../../../support/loopback-address.js'
+import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { until } from '../../../support/until.js'
+import { Application } from './applications.js'
+import { deployDirectory, type Addresses } from './files.js'
+import { initialConditions, keyOf, type Conditions, type Instance } from './health.js'
+import {
+  externalNode,
+  hosts,
+  localService,
+  portsOf,
+  server,
+  serviceNames,
+  stablePort,
+  type Host,
+  type NodeName,
+} from './repository.js'
+
+export const managementToken = '10000000-0000-4000-8000-000000000001'
+/** For DNS, templates and watches. It cannot read agents, so it is of no use to the job. */
+const defaultToken = '10000000-0000-4000-8000-000000000002'
+const headers = { 'X-Consul-Token': managementToken }
+
+/** A server and two client agents with ACLs, and the applications on their machines. */
+export class Fleet {
+  /** Holds a directory for each host, which is the root directory of its machine. */
+  readonly directory: string
+  readonly addresses: Addresses
+  /** The instances whose applications report to their TTL checks. */
+  reporting: readonly Instance[] = []
+  readonly #cluster: Cluster
+  readonly #applications = new Map<string, Application>()
+  #conditions = initialConditions
+
+  private constructor(t: Test, addresses: Addresses) {
+    this.directory = temporaryDirectory(t)
+    this.addresses = addresses
+    this.#cluster = newCluster(t)
+  }
+
+  static async start(t: Test): Promise<Fleet> {
+    const fleet = new Fleet(t, { external: await loopbackAddress(), stable: await loopbackAddress() })
+    const stopped = new AbortController()
+    const reports = fleet.#report(stopped.signal)
+    t.teardown(async () => {
+      stopped.abort()
+      await Promise.all([reports, ...[...fleet.#applications.values()].map(one => one.stop())])
+    })
+    await fleet.#startAgents()
+    await fleet.#startApplications()
+    return fleet
+  }
+
+  agent(host: Host): ClusterAgent {
+    const agent = this.#cluster.agents.find(({ name }) => name === host)
+    if (agent === undefined) throw new Error(`${host} has no agent`)
+    return agent
+  }
+
+  addressOf(node: NodeName): string {
+    return node === externalNode ? this.addresses.external : this.agent(node).address
+  }
+
+  /** The content of the host's REVISION file, or an empty string. */
+  revisionOn(host: Host): string {
+    const file = path.join(this.directory, host, deployDirectory, 'hosts', host, 'REVISION')
+    return fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : ''
+  }
+
+  /** Stops, starts, drains and promotes what differs from the current conditions. */
+  async apply(conditions: Conditions): Promise<void> {
+    const { drained } = this.#conditions
+    this.#conditions = conditions
+    for (const node of [...hosts, externalNode] as const) {
+      this.#flag(node, 'primary', node === conditions.primary)
+      for (const service of serviceNames) {
+        const application = this.#applications.get(keyOf(service, node))
+        if (application === undefined) continue
+        const isUp = !conditions.down.includes(keyOf(service, node))
+        application.isPrimary = node === conditions.primary
+        this.#flag(node, `up/${service}`, isUp)
+        await (isUp ? application.start() : application.stop())
+      }
+    }
+    for (const key of conditions.drained) if (!drained.includes(key)) await this.#maintain(key, '-enable')
+    for (const key of drained) if (!conditions.drained.includes(key)) await this.#maintain(key, '-disable')
+  }
+
+  /** Restarts an agent as `systemctl restart` does. */
+  async restart(host: Host): Promise<void> {
+    await this.agent(host).stop('SIGUSR2')
+    await this.agent(host).start()
+    await this.#command(host, 'ready', '-wait=2m')
+  }
+
+  async #command(host: Host, ...args: readonly string[]): Promise<void> {
+    const { code, out, err } = await commandLine([
+      ...args,
+      `-http-addr=${this.agent(host).url}`,
+      `-token=${managementToken}`,
+    ])
+    if (code !== 0) throw new Error(`muster ${args.join(' ')} on ${host} exited with ${code}: ${out}${err}`)
+  }
+
+  #maintain(key: string, flag: string): Promise<void> {
+    const [host, service] = key.split('@').reverse()
+    return this.#command(host as Host, 'maint', flag, ...(service === undefined ? [] : [`-service=${service}`]))
+  }
+
+  /** Scripts learn the state of an application from a file. */
+  #flag(node: NodeName, name: string, isSet: boolean): void {
+    if (node === externalNode) return
+    const file = path.join(this.directory, node, name)
+    if (isSet) fs.writeFileSync(file, '')
+    else fs.rmSync(file, { force: true })
+  }
+
+  async #addAgent(host: Host): Promise<ClusterAgent> {
+    const root = path.join(this.directory, host)
+    const configDirs = ['common', `hosts/${host}`].map(name => path.join(root, deployDirectory, name))
+    for (const directory of [...configDirs, path.join(root, 'up')]) fs.mkdirSync(directory, { recursive: true })
+    const tokens = {
+      default: defaultToken,
+      agent: managementToken,
+      config_file_service_registration: managementToken,
+      ...(host === server && { initial_management: managementToken }),
+    }
+    return this.#cluster.add({
+      name: host,
+      ...(host === server ? { role: 'server', expect: 1 } : { role: 'client' }),
+      host: { address: await loopbackAddress(), command: (program, args) => ['env', ['-C', root, program, ...args]] },
+      flags: configDirs.map(directory => `-config-dir=${directory}`),
+      env: { XDG_STATE_HOME: path.join(root, 'state') },
+      conf: {
+        'agent.json': {
+          acl: { enabled: true, default_policy: 'deny', tokens },
+          enable_local_script_checks: true,
+          // On a busy machine, a start can take longer than the default.
+          restart_grace: '3m',
+          ...(host !== server && { retry_join: [this.agent(server).address], retry_interval: '1s' }),
+        },
+        'local.json': { service: { name: localService } },
+      },
+    })
+  }
+
+  async #startAgents(): Promise<void> {
+    const agent = await (await this.#addAgent(server)).start()
+    const create = async (route: string, body: object) =>
+      (await agent.api(route, { method: 'PUT', headers, body: JSON.stringify(body) })).ok
+    const Rules = ['node', 'service', 'key'].map(kind => `${kind}_prefix "" { policy = "read" }`).join('\n')
+    await until('the policy is created', () => create('/v1/acl/policy', { Name: 'reader', Rules }))
+    await until('the token is created', () =>
+      create('/v1/acl/token', { SecretID: defaultToken, Policies: [{ Name: 'reader' }] }),
+    )
+    const clients = [await this.#addAgent('client1'), await this.#addAgent('client2')]
+    await Promise.all(clients.map(client => client.start()))
+    for (const host of hosts) await this.#command(host, 'ready', '-wait=2m')
+  }
+
+  async #startApplications(): Promise<void> {
+    const stable = new Application(this.addresses.stable, [stablePort])
+    this.#applications.set('stable', stable)
+    await stable.start()
+    for (const node of [...hosts, externalNode] as const)
+      for (const service of serviceNames)
+        this.#applications.set(keyOf(service, node), new Application(this.addressOf(node), portsOf(service)))
+    await this.apply(initialConditions)
+  }
+
+  /** Like a real application, it ignores errors: the check may not exist yet, or the agent may be restarting. */
+  async #report(stopped: AbortSignal): Promise<void> {
+    while (!stopped.aborted) {
+      const reports = this.reporting.flatMap(({ key, host, service }) => {
+        const result = this.#conditions.down.includes(key) ? 'fail' : 'pass'
+        const ids = service.checks.flatMap(({ reportedId }) => reportedId ?? [])
+        return ids.map(id => `${this.agent(host).url}/v1/agent/check/${result}/${id}`)
+      })
+      await Promise.allSettled(
+        [...new Set(reports)].map(async url =>
+          (await fetch(url, { method: 'PUT', headers, signal: AbortSignal.timeout(10_000) })).text(),
+        ),
+      )
+      await sleep(700)
+    }
+  }
+}

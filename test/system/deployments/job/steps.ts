@@ -1,0 +1,342 @@
+/** Draws the steps of a run. They depend only on the seed, and not on what the job does. */
+import { seeded } from '../../../support/seeded.js'
+import { Choices, Draft, NoChoice } from './draft.js'
+import { firstRepository, harmfulEdits, harmlessEdits } from './edits.js'
+import {
+  decidingChecks,
+  everywhere,
+  failingChecks,
+  harmsOf,
+  initialConditions,
+  instancesOf,
+  isDrained,
+  keyOf,
+  type Conditions,
+  type Instance,
+} from './health.js'
+import { aliasTarget, changedNames, checkId, hosts, type Check, type Host, type Repository } from './repository.js'
+
+export type Outcome = 'pass' | 'fail' | 'pass or fail'
+
+export type Step = { readonly title: string } & (
+  | { readonly type: 'commit'; readonly repository: Repository }
+  | { readonly type: 'job'; readonly expected: Outcome }
+  | { readonly type: 'event'; readonly conditions: Conditions }
+  | { readonly type: 'restart'; readonly host: Host }
+)
+
+const edits = { ...harmlessEdits, ...harmfulEdits }
+type EditName = keyof typeof edits
+
+interface Edited {
+  readonly title: string
+  readonly repository: Repository
+}
+
+const instancesIn = (repository: Repository) => instancesOf(everywhere(repository))
+const without = (keys: readonly string[], ...removed: readonly string[]) => keys.filter(key => !removed.includes(key))
+
+/** Returns the first result that is defined, or undefined if there seems to be none. */
+function attempt<Result>(draw: () => Result | undefined): Result | undefined {
+  for (let attempts = 0; attempts < 200; attempts++) {
+    try {
+      const result = draw()
+      if (result !== undefined) return result
+    } catch (error) {
+      if (!(error instanceof NoChoice)) throw error
+    }
+  }
+  return undefined
+}
+
+/** Builds a list of steps, and knows the outcome that each run of the job must have. */
+export class Scenario {
+  readonly steps: Step[] = []
+  readonly choices: Choices
+  #head: Repository = []
+  #conditions = initialConditions
+  /** The commit before the latest change, which a revert restores. */
+  #previous: Repository | undefined
+  /** While the head is harmful: the commits without the whole change, and without its harmful edit. */
+  #harm: { readonly reverted: Repository; readonly fixed: Repository; readonly commit: Repository } | undefined
+  /** Instances with a failing check that has not succeeded since a commit added or edited it. */
+  #suspect: readonly string[] = []
+  /** Instances that were drained during the latest job, which therefore has not waited for their checks. */
+  #unverified: readonly string[] = []
+
+  constructor(seed: number) {
+    this.choices = new Choices(seeded(seed))
+    this.#commit({ title: 'the first commit', repository: firstRepository(new Draft([], this.choices)) })
+    this.runJob()
+  }
+
+  /** Commits and deploys `count` edits among `names`. Returns false if none of them applies. */
+  deployHarmless(names: readonly EditName[], count = 1): boolean {
+    const edited = this.#harmless(names, count)
+    if (edited === undefined) return false
+    this.#previous = this.#harm === undefined ? this.#head : undefined
+    this.#commit(edited)
+    this.runJob()
+    return true
+  }
+
+  /** Commits and deploys one edit among `names`, with one among `others`. Returns false if none of them applies. */
+  deployHarmful(names: readonly EditName[], others: readonly EditName[] = []): boolean {
+    const reverted = this.#head
+    const other = this.#harmless(others, 1)
+    const fixed = other?.repository ?? reverted
+    const edited = attempt(() => {
+      const { title, repository } = this.#edit(names, fixed)
+      const changed = changedNames(fixed, repository)
+      const isDistinct = !changedNames(reverted, fixed).some(name => changed.includes(name))
+      // Maintenance mode belongs to an ID, which the model does not track.
+      const endsDrain =
+        changed.includes(aliasTarget) && this.#conditions.drained.some(key => key.startsWith(aliasTarget))
+      return isDistinct && !endsDrain && this.#harms(repository).length > 0 ? { title, repository } : undefined
+    })
+    if (edited === undefined) return false
+    this.#harm = { reverted, fixed, commit: edited.repository }
+    this.#previous = undefined
+    this.#commit({ ...edited, title: `HARMFUL: ${edited.title}${other ? `; also ${other.title}` : ''}` })
+    this.runJob()
+    return true
+  }
+
+  /** Reverts the harmful commit, or only its harmful edit, and retains the commits on top of it. */
+  deployRepair(way: 'revert' | 'fix'): void {
+    if (this.#harm === undefined) throw new Error('no commit is harmful')
+    const { reverted, fixed, commit } = this.#harm
+    const restored = (source: Repository): Repository => {
+      const names = changedNames(source, commit)
+      if (this.#head === commit) return source
+      return [...this.#head.filter(one => !names.includes(one.name)), ...source.filter(one => names.includes(one.name))]
+    }
+    const isRevert = way === 'revert' && this.#isHarmless(restored(fixed), restored(reverted))
+    this.#commit({
+      title: `${isRevert ? 'revert' : 'fix'} the harmful commit`,
+      repository: restored(isRevert ? reverted : fixed),
+    })
+    this.#harm = undefined
+    this.runJob()
+  }
+
+  /** Reverts a harmless commit. Returns false if that would do harm. */
+  deployRevert(): boolean {
+    const repository = this.#previous
+    if (repository === undefined || !this.#isHarmless(this.#head, repository)) return false
+    this.#previous = undefined
+    this.#commit({ title: 'revert the last commit', repository })
+    this.runJob()
+    return true
+  }
+
+  /**
+   * No job can tell whether an edited check fails because of the edit. While such a check fails, the job may therefore
+   * fail for a harmless commit too. It must pass once the instance has recovered.
+   */
+  runJob(): void {
+    const instances = instancesIn(this.#head)
+    const harms = this.#harms(this.#head)
+    const blocking = instances.filter(one => this.#suspect.includes(one.key) && !isDrained(one, this.#conditions))
+    this.#unverified = instances.filter(one => isDrained(one, this.#conditions)).map(({ key }) => key)
+    if (harms.some(({ isVerifiable }) => isVerifiable)) this.#job('fail', 'the commit is harmful')
+    else if (harms.length > 0) this.#job('pass or fail', 'no host can verify the harm')
+    else if (blocking.length === 0) this.#job('pass', 'the commit is harmless')
+    else {
+      const keys = blocking.map(({ key }) => key)
+      this.#job('pass or fail', `${keys.join(', ')} has not passed since its check was edited`)
+      const causes = blocking.flatMap(({ key, node }) => [key, keyOf(aliasTarget, node)])
+      const { down, drained } = this.#conditions
+      this.#event(`repair ${keys.join(', ')}`, { down: without(down, ...causes), drained: without(drained, ...causes) })
+      this.#job('pass', 'the commit is harmless')
+    }
+  }
+
+  /** While the head is harmful, only an instance that no pending commit affects can fail. */
+  failInstance(key?: string): void {
+    const related = this.#harm === undefined ? [] : [aliasTarget, ...this.#pendingNames()]
+    const { down } = this.#conditions
+    const candidates = instancesIn(this.#head).filter(one => !related.includes(one.service.name))
+    const keys = without(
+      candidates.map(one => one.key),
+      ...down,
+    )
+    if (keys.length === 0) return
+    const failed = key ?? this.choices.pick(keys)
+    if (this.#unverified.includes(failed)) this.#suspect = [...this.#suspect, failed]
+    this.#event(`${failed} fails`, { down: [...down, failed] })
+  }
+
+  /** Drains an instance, or a whole host. */
+  drain(key: string): void {
+    this.#event(`drain ${key}`, { drained: [...without(this.#conditions.drained, key), key] })
+  }
+
+  restart(host = this.choices.pick(hosts)): void {
+    // The restart would apply the setting.
+    if (this.#head.some(one => one.type === 'bad file' && one.defect === 'needs a restart')) return
+    this.steps.push({ type: 'restart', title: `restart ${host}`, host })
+  }
+
+  /** Adds something that happens between two deployments. */
+  drawEvent(): void {
+    const { choices } = this
+    const { down, drained, primary } = this.#conditions
+    const onAgents = instancesIn(this.#head).flatMap(({ key, node, host }) => (node === host ? key : []))
+    const undrainable = drained.filter(key => [...hosts, ...onAgents].includes(key))
+    const kind = choices.pick(['fail', 'fail', 'drain', 'drain', 'restart', 'failover', 'job'])
+    // The more instances are down or drained, the more likely one of them returns.
+    if (kind === 'fail' && choices.chance(down.length / 3)) {
+      const key = choices.pick(down)
+      this.#event(`${key} recovers`, { down: without(down, key) })
+    } else if (kind === 'drain' && choices.chance(undrainable.length / 2)) {
+      const key = choices.pick(undrainable)
+      this.#event(`undrain ${key}`, { drained: without(drained, key) })
+    } else if (kind === 'fail') this.failInstance()
+    else if (kind === 'drain') this.drain(choices.pick(choices.chance(0.4) ? hosts : onAgents))
+    else if (kind === 'restart') this.restart()
+    else if (kind === 'job') this.runJob()
+    else {
+      const host = choices.pick(hosts.filter(one => one !== primary))
+      this.#event(`${host} becomes the primary`, { primary: host })
+    }
+  }
+
+  #harms(repository: Repository) {
+    return harmsOf(everywhere(repository), this.#conditions)
+  }
+
+  /** The definitions that the commits since the last harmless one have changed or harmed. */
+  #pendingNames(): readonly string[] {
+    const harmed = this.#harms(this.#head).map(({ definition }) => definition.name)
+    return [...changedNames(this.#harm?.reverted ?? this.#head, this.#head), ...harmed]
+  }
+
+  #edit(names: readonly EditName[], repository: Repository): Edited {
+    const name = this.choices.pick(names)
+    const draft = new Draft(repository, this.choices)
+    edits[name](draft)
+    const subjects = changedNames(repository, draft.definitions).map(changed => {
+      const copies = draft.definitions.filter(one => one.name === changed)
+      return `${changed} in ${copies.map(({ directory }) => directory).join(' and ') || 'no directory'}`
+    })
+    if (subjects.length === 0) throw new NoChoice()
+    return { title: `${name} (${subjects.join(', ')})`, repository: draft.definitions }
+  }
+
+  /** Each edit changes other definitions than the edits before it, and than the pending commits. */
+  #harmless(names: readonly EditName[], count: number): Edited | undefined {
+    let result: Edited | undefined
+    for (let done = 0; done < count; done++) {
+      const before = result?.repository ?? this.#head
+      const used = [...this.#pendingNames(), ...changedNames(this.#head, before)]
+      const edited = attempt(() => {
+        const { title, repository } = this.#edit(names, before)
+        const isUnrelated = !changedNames(before, repository).some(name => used.includes(name))
+        const canBeOrdered = movedServices(this.#harm?.reverted ?? this.#head, repository).length < 2
+        return isUnrelated && canBeOrdered && this.#isHarmless(before, repository) ? { title, repository } : undefined
+      })
+      if (edited !== undefined)
+        result = { ...edited, title: result ? `${result.title}; ${edited.title}` : edited.title }
+    }
+    return result
+  }
+
+  #isHarmless(before: Repository, after: Repository): boolean {
+    const harmed = (repository: Repository) =>
+      this.#harms(repository)
+        .map(({ host, definition }) => keyOf(definition.name, host))
+        .sort()
+        .join()
+    return harmed(before) === harmed(after) && !addsCriticalCheck(before, after)
+  }
+
+  #commit({ title, repository }: Edited): void {
+    const definitionOf = ({ key, service }: Instance, check: Check): string => {
+      const scriptDirectory = check.script?.isShared === false ? service.directory : ''
+      return JSON.stringify([
+        key,
+        checkId(service, check),
+        service.port,
+        scriptDirectory,
+        { ...check, script: check.script?.name },
+      ])
+    }
+    const known = instancesIn(this.#head).flatMap(one => one.service.checks.map(check => definitionOf(one, check)))
+    const edited = instancesIn(repository).filter(one =>
+      failingChecks(one, this.#conditions).some(check => !known.includes(definitionOf(one, check))),
+    )
+    this.#head = repository
+    this.#retainSuspects([...this.#suspect, ...edited.map(({ key }) => key)])
+    this.steps.push({ type: 'commit', title: `commit: ${title}`, repository })
+  }
+
+  #event(title: string, change: Partial<Conditions>): void {
+    this.#conditions = { ...this.#conditions, ...change }
+    this.#retainSuspects(this.#suspect)
+    this.steps.push({ type: 'event', title, conditions: this.#conditions })
+  }
+
+  #retainSuspects(keys: readonly string[]): void {
+    // A host may still have the last harmless commit.
+    const instances = [...instancesIn(this.#head), ...instancesIn(this.#harm?.reverted ?? [])]
+    const failing = instances.filter(one => failingChecks(one, this.#conditions).length > 0)
+    this.#suspect = keys.filter(key => failing.some(one => one.key === key))
+  }
+
+  #job(expected: Outcome, reason: string): void {
+    const title = `run the job, which ${expected === 'pass or fail' ? 'may' : 'must'} ${expected}: ${reason}`
+    this.steps.push({ type: 'job', title, expected })
+  }
+}
+
+/** The services that both gain and lose a host. Two of them can require opposite orders. */
+function movedServices(before: Repository, after: Repository): readonly string[] {
+  const onlyIn = (one: Repository, other: Repository) => {
+    const keys = instancesIn(other).map(({ key }) => key)
+    return instancesIn(one).flatMap(({ key, service }) => (keys.includes(key) ? [] : service.name))
+  }
+  return [...new Set(onlyIn(before, after))].filter(name => onlyIn(after, before).includes(name))
+}
+
+/** A new TTL check, and a new check of an external node, are critical at first unless they have a `status`. */
+function addsCriticalCheck(before: Repository, after: Repository): boolean {
+  const previous = instancesIn(before)
+  return instancesIn(after).some(({ key, service }) => {
+    const known = previous.find(one => one.key === key)?.service.checks
+    return (
+      known !== undefined
+      && decidingChecks(service).some(check => {
+        if (check.options.status === 'passing') return false
+        if (check.kind === 'ttl') return !known.some(({ reportedId }) => reportedId === check.reportedId)
+        return service.isExternal === true && !known.some(({ kind, id }) => kind === check.kind && id === check.id)
+      })
+    )
+  })
+}
+
+/** Draws at least `commits` commits after the first. `pattern` selects the edits by name. */
+export function drawSteps(seed: number, commits: number, pattern = /./): readonly Step[] {
+  const scenario = new Scenario(seed)
+  const { choices, steps } = scenario
+  const namesIn = (table: object) => Object.keys(table).filter(name => pattern.test(name)) as EditName[]
+  const harmless = namesIn(harmlessEdits)
+  const harmful = namesIn(harmfulEdits)
+  const drawChange = (): boolean => {
+    if (choices.chance(0.08) && scenario.deployRevert()) return true
+    if (choices.chance(0.55) && scenario.deployHarmless(harmless, choices.pick([1, 1, 2, 3]))) return true
+    if (!scenario.deployHarmful(harmful, choices.chance(0.3) ? harmless : [])) return scenario.deployHarmless(harmless)
+    const isRestarted = choices.chance(0.25)
+    if (isRestarted) scenario.restart()
+    if (choices.chance(isRestarted ? 0.7 : 0.2)) scenario.runJob()
+    if (choices.chance(0.35)) scenario.deployHarmless(harmless)
+    if (choices.chance(0.3)) scenario.failInstance()
+    scenario.deployRepair(choices.pick(['revert', 'fix']))
+    return true
+  }
+  while (steps.filter(({ type }) => type === 'commit').length <= commits) {
+    while (choices.chance(0.55)) scenario.drawEvent()
+    if (!drawChange()) throw new Error(`no edit that matches ${pattern} applies to the repository`)
+  }
+  return steps
+}
