@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Generates docs/reference from the CLI help, schemas/, src/http/routes, the metrics in src/ and the notes on
-// differences from Consul. test/reference.test.ts fails if a page is out of date.
+// differences from Consul. test/docs/reference.test.ts fails if a page is out of date.
 //   node tools/reference.mjs
 import fs from 'node:fs'
 import path from 'node:path'

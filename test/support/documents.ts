@@ -12,7 +12,7 @@ export const documents: readonly { readonly name: string; readonly text: string 
     .filter(name => name.endsWith('.md')),
 ].map(name => ({ name, text: readText(name) }))
 
-/** test/recipes.test.ts runs each section of this page on an agent of its own. */
+/** test/docs/recipes.test.ts runs each section of this page on an agent of its own. */
 export const recipesPage = 'docs/recipes.md'
 
 /** The sections of the manual that the tests run from top to bottom, as file and heading. */

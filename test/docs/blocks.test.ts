@@ -1,13 +1,13 @@
 import fs from 'node:fs'
 import { defaultLoadersSync } from 'cosmiconfig'
 import t from 'tap'
-import { readRules, unknownKeywordWarnings } from '../src/policy/index.js'
-import { commands } from '../src/cli/commands.js'
-import { parseFlags } from '../src/lib/process/flags.js'
-import { validateText } from '../src/config/index.js'
-import { documents } from './support/documents.js'
-import { run } from './support/run.js'
-import { allFencedBlocks, type Block } from './support/shell-document.js'
+import { readRules, unknownKeywordWarnings } from '../../src/policy/index.js'
+import { commands } from '../../src/cli/commands.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
+import { validateText } from '../../src/config/index.js'
+import { documents } from '../support/documents.js'
+import { run } from '../support/run.js'
+import { allFencedBlocks, type Block } from '../support/shell-document.js'
 
 /** Returns the errors in a block. */
 type BlockValidator = (block: Block, where: string) => readonly string[] | Promise<readonly string[]>
@@ -89,7 +89,7 @@ const forNameServers = fs.readdirSync('packaging/dns').map(name => fs.readFileSy
 const lines: BlockValidator = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
-/** Recorded responses. test/reference.test.ts compares these pages with the recordings, which other tests replay. */
+/** Recorded responses. test/docs/reference.test.ts compares these pages with the recordings, which other tests replay. */
 const isRecording = (where: string): boolean => where.startsWith('docs/reference/http/')
 const recorded: BlockValidator = (_, where) =>
   isRecording(where) ? [] : ['only the reference of the HTTP API is made of recordings']
@@ -104,7 +104,7 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   'json5': configuration('json'),
   'hcl': (block, where) => (isRules(block.text) ? rules : configuration('hcl'))(block, where),
   'sh': script,
-  // test/documents.test.ts runs all of these, and compares what they print.
+  // test/docs/documents.test.ts runs all of these, and compares what they print.
   'console': ({ text, ...block }, where) =>
     script({ ...block, text: text.match(/(?<=^\$ ).*/gm)?.join('\n') ?? '' }, where),
   'yaml': (block, where) => {

@@ -1,8 +1,8 @@
 // @requires root ip bash coreutils curl dig openssl python3
 import t from 'tap'
-import { recipesPage } from './support/documents.js'
-import { readText } from './support/read-text.js'
-import { runBlocks, tutorialBlocks } from './support/shell-document.js'
+import { recipesPage } from '../support/documents.js'
+import { readText } from '../support/read-text.js'
+import { runBlocks, tutorialBlocks } from '../support/shell-document.js'
 
 /** Stands in for systemd: runs the commands of a unit file in the working directory. */
 const systemctl = `

@@ -1,8 +1,8 @@
 // @requires root ip bash coreutils curl dig etcd openssl python3
 import path from 'node:path'
 import t from 'tap'
-import { documents, recipesPage, tutorials } from './support/documents.js'
-import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
+import { documents, recipesPage, tutorials } from '../support/documents.js'
+import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from '../support/shell-document.js'
 
 for (const name of ['firstService', 'acls'] as const)
   t.test(`the commands of the tutorial "${tutorials[name][1]}" print the output shown`, t =>

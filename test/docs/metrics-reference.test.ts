@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { startAgent } from './support/agent-process.js'
-import { temporaryDirectory } from './support/temporary-directory.js'
+import { startAgent } from '../support/agent-process.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 // The generator reads the metrics of every role from the source. This test catches one that it does not recognize.
 t.test('the metrics reference lists every metric that an agent exports, with its type and labels', async t => {

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { documents } from './support/documents.js'
+import { documents } from '../support/documents.js'
 
 const { groupsOf, pageFolders, slugify } = (await import(pathToFileURL(path.resolve('site/pages.mjs')).href)) as {
   groupsOf: (text: string) => readonly { readonly pages: readonly { readonly file: string }[] }[]

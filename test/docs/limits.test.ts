@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
-import { readText } from './support/read-text.js'
+import { readText } from '../support/read-text.js'
 
 /**
  * Where each row of docs/reference/limits.md gets its value: `FILE EXPRESSION`, where the expression starts with a

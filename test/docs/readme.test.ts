@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { checkKinds } from '../src/checks/schema/index.js'
-import { validatePaths, validateText } from '../src/config/index.js'
-import { readText } from './support/read-text.js'
+import { checkKinds } from '../../src/checks/schema/index.js'
+import { validatePaths, validateText } from '../../src/config/index.js'
+import { readText } from '../support/read-text.js'
 
 t.test('the example configuration is valid', async t => {
   t.strictSame(validatePaths(['conf.example']).diagnostics, [])

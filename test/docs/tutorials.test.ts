@@ -1,9 +1,9 @@
 // @requires root ip bash coreutils curl dig etcd haproxy openssl pgrep python3
 import path from 'node:path'
 import t from 'tap'
-import { consulToMigrate } from './support/consul-to-migrate.js'
-import { tutorials } from './support/documents.js'
-import { runTutorial } from './support/shell-document.js'
+import { consulToMigrate } from '../support/consul-to-migrate.js'
+import { tutorials } from '../support/documents.js'
+import { runTutorial } from '../support/shell-document.js'
 
 t.test("the cluster tutorial's commands succeed and print the output shown", t => runTutorial(t, tutorials.cluster))
 t.test("the load balancer tutorial's commands succeed and print the output shown", t =>

@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { tryParseJson } from '../src/lib/data/plain-data.js'
-import { documents } from './support/documents.js'
-import { readText } from './support/read-text.js'
+import { tryParseJson } from '../../src/lib/data/plain-data.js'
+import { documents } from '../support/documents.js'
+import { readText } from '../support/read-text.js'
 
 const name = String.raw`(?<name>\S+\.json)(?!\w)`
 
