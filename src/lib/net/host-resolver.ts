@@ -49,7 +49,7 @@ const systemLookup: ResolveHost = (host, { family = 0 } = {}) => lookup(host, { 
 /**
  * Resolves host names like the system resolver, but without blocking the thread pool. Each getaddrinfo call occupies
  * one of a few threads, so an unresponsive name server would stall all other lookups, even `localhost`, and healthy
- * services would appear to be down.
+ * services would appear to be down. See docs/decisions/0037-own-resolver.md.
  */
 export class HostResolver {
   readonly #read: () => Promise<ResolverConfig>
