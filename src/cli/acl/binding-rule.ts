@@ -57,7 +57,7 @@ export const commands = {
     examples: [['muster acl binding-rule read -id 9b01', 'by ID prefix']],
   }),
   update: updateCommand(bindingRule, {
-    description: 'Changes a binding rule: what is given takes the place of what there was, all else stays.',
+    description: 'Updates a binding rule. The fields that you do not specify retain their values.',
     examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'bind a different role']],
     flags: [idFlag('binding rule'), noMergeFlag, ...bindingRuleFlags],
     body: ({ flags }, before, id) => ({

@@ -7,7 +7,7 @@ import { table } from '../output/table.js'
 export const command: CliCommand = {
   usage: 'catalog datacenters [options]',
   description: 'Lists the known datacenters, one per line, nearest first.',
-  examples: [['muster catalog datacenters', '']],
+  examples: [['muster catalog datacenters', 'all datacenters']],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
