@@ -56,7 +56,8 @@ function targets(
   { statsdAddress, dogstatsdAddr, dogstatsdTags: tags }: Settings['telemetry'],
   hostname: string,
 ): readonly StatsdTarget[] {
-  const [statsd, dogstatsd] = [statsdAddress, dogstatsdAddr].map(address => parseHostPort(address, statsdPort))
+  const statsd = parseHostPort(statsdAddress, statsdPort)
+  const dogstatsd = parseHostPort(dogstatsdAddr, statsdPort)
   return [
     ...(statsd === undefined ? [] : [{ ...statsd, dialect: 'statsd' as const, tags: [], hostname }]),
     ...(dogstatsd === undefined ? [] : [{ ...dogstatsd, dialect: 'dogstatsd' as const, tags, hostname }]),

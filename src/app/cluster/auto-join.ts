@@ -6,9 +6,10 @@ export function openAutoJoin(
   { settings: { cluster }, secrets, clock, random, log, closers }: RoleDeps,
   scope: 'lan' | 'wan',
 ): { readonly addresses: readonly string[]; readonly autoJoin: AutoJoin | undefined } {
-  const [all, interval] =
-    scope === 'lan' ? [cluster.retryJoin, cluster.retryInterval] : [cluster.retryJoinWan, cluster.retryIntervalWan]
-  const [entries, addresses] = [all.filter(isLookup), all.filter(entry => !isLookup(entry))]
+  const all = scope === 'lan' ? cluster.retryJoin : cluster.retryJoinWan
+  const interval = scope === 'lan' ? cluster.retryInterval : cluster.retryIntervalWan
+  const entries = all.filter(isLookup)
+  const addresses = all.filter(entry => !isLookup(entry))
   if (entries.length === 0) return { addresses, autoJoin: undefined }
   const scopedLog = log.child(scope === 'lan' ? 'cluster' : 'wan')
   const autoJoin = new AutoJoin({ entries, interval, env: process.env, secrets, clock, random, log: scopedLog })

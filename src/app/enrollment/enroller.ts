@@ -114,7 +114,8 @@ export class Enroller {
         await pause(clock, checkIntervalMs, signal)
       } catch (error) {
         if (this.#closing.signal.aborted) return
-        const [reason, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
+        const reason = errorMessage(error)
+        const hint = error instanceof MusterError ? error.hint : undefined
         this.#failure = { reason, hint, since: this.#failure?.since ?? clock.now() }
         const level = newName(settings) === undefined ? 'error' : 'warn'
         const fields = { node: newName(settings) ?? settings.nodeName, error: reason, remedy: hint ?? '' }

@@ -42,7 +42,8 @@ function withoutCluster(membership: Membership): Membership {
 const readinessOf = (inner: ReadinessSource, failure: () => JoinFailure | undefined): ReadinessSource => ({
   lostContact: () => inner.lostContact(),
   readiness: async () => {
-    const [readiness, cause] = [await inner.readiness(), failure()]
+    const readiness = await inner.readiness()
+    const cause = failure()
     if (readiness.writable || cause === undefined) return readiness
     return { ...readiness, reason: `it is not enrolled: ${cause.reason}`, hint: cause.hint ?? '' }
   },

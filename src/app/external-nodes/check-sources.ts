@@ -92,7 +92,9 @@ const versionOf = ({ serviceId, definition }: Check): string => JSON.stringify([
 export function catalogChecks(catalog: CatalogReads, settings: () => Settings): CheckSource {
   const isEnabled = (): boolean => settings().externalNodes.runCatalogChecks
   const assign = (check: Check, position: number): AssignedCheck => {
-    const [{ node, id }, version, isExcess] = [check, versionOf(check), position >= maxCatalogChecks]
+    const { node, id } = check
+    const version = versionOf(check)
+    const isExcess = position >= maxCatalogChecks
     return {
       node,
       id,

@@ -292,13 +292,15 @@ export class LeaderChecks {
 }
 
 function* batchesOf(results: readonly ExternalResult[], { checks }: Catalog): Generator<readonly ExternalResult[]> {
-  let [batch, size]: [ExternalResult[], number] = [[], 0]
+  let batch: ExternalResult[] = []
+  let size = 0
   for (const result of results) {
     const { definition, notes } = checks.get(result.node, result.id) ?? {}
     size += JSON.stringify([definition, notes, result.output]).length
     if (batch.push(result) < resultsPerTransaction && size < transactionSize) continue
     yield batch
-    ;[batch, size] = [[], 0]
+    batch = []
+    size = 0
   }
   if (batch.length > 0) yield batch
 }

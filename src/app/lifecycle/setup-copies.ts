@@ -18,7 +18,8 @@ const recordIn = (store: LastGoodStore) =>
 
 /** Whether `persisted` has a setup, or a setup file, that a load of the current files alone did not find. */
 export function lacksSetup(current: LastGoodStore, persisted: LastGoodStore): boolean {
-  const [now, before] = [recordIn(current), recordIn(persisted)]
+  const now = recordIn(current)
+  const before = recordIn(persisted)
   const paths = setupFilesIn(now).map(file => file.path)
   const wasSetUp = (before?.setup ?? 'none') !== 'none'
   return (wasSetUp && now?.setup === 'none') || setupFilesIn(before).some(file => !paths.includes(file.path))

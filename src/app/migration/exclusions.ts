@@ -53,7 +53,8 @@ export class MirrorExclusions {
     return untilClosed(async closed => {
       const { catalog, clock, log } = this.#deps
       const failures = new DeduplicatingLog(log, clock)
-      ;[this.#settings, this.#error] = [settings, undefined]
+      this.#settings = settings
+      this.#error = undefined
       closed.addEventListener('abort', () => (this.#settings = undefined))
       const isPending = (prefix: string): boolean => catalog.mirror.get()?.excluded.includes(prefix) === false
       while (!closed.aborted && settings.kvExclude.some(isPending)) {
@@ -80,7 +81,8 @@ export class MirrorExclusions {
       cause,
       remedy,
     })
-    const [error, { length }] = [this.#error, this.#missingFrom(this.#settings)]
+    const error = this.#error
+    const { length } = this.#missingFrom(this.#settings)
     const hint = error instanceof MusterError ? error.hint : undefined
     return [
       ...(error === undefined ? [] : [problem(errorMessage(error), hint ?? 'the leader keeps trying')]),

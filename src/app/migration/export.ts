@@ -40,7 +40,10 @@ export class MirrorExport {
 
   start(settings: Settings['mirror'], cache: ConsulCache): { close(): void } {
     return untilClosed(async closed => {
-      closed.addEventListener('abort', () => ([this.#exporter, this.copiesInConsul] = [undefined, 0]))
+      closed.addEventListener('abort', () => {
+        this.#exporter = undefined
+        this.copiesInConsul = 0
+      })
       if (!settings.export) return
       const { catalog, anyone, clock, log } = this.#deps
       const exporter = (this.#exporter = new Exporter({

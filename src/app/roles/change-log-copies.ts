@@ -18,7 +18,8 @@ export function openCopier(deps: RoleDeps, catalog: Catalog, files: ChangeFiles,
   const copier = new ChangeCopier({ self: nodeId, files, changeLog, servers, clock, log: log.child('changes') })
   calls.handle(methods.inventory, () => copier.inventory())
   calls.handle(methods.read, async request => {
-    const [file, from] = [readFile(request.object('file')), request.number('from')]
+    const file = readFile(request.object('file'))
+    const from = request.number('from')
     const bytes = await files.readBytes({ ...file, size: Math.min(file.size, from + maxChunkBytes) }, from)
     return { bytes: bytes.toString('base64') }
   })

@@ -79,7 +79,8 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
 function readServerReports(message: MessageReader): ServerReports {
   const snapshots = message.has('snapshots') ? message.object('snapshots') : undefined
   const readHeld = (value: unknown): readonly HeldReport[] => {
-    const [held, report] = [new MessageReader(value, 'a problem report'), readProblemReport(fieldsOf(value).report)]
+    const held = new MessageReader(value, 'a problem report')
+    const report = readProblemReport(fieldsOf(value).report)
     return report === undefined ? [] : [{ id: held.text('id'), age: held.number('age'), report }]
   }
   return {

@@ -145,7 +145,8 @@ export class SnapshotSchedule {
     if (progress.savedAt === undefined && last !== undefined && last.time <= clock.now())
       progress.savedAt = clock.monotonic() - (clock.now() - last.time)
     if (clock.monotonic() >= this.#dueAt(progress)) {
-      const [time, savedAt] = [clock.now(), clock.monotonic()]
+      const time = clock.now()
+      const savedAt = clock.monotonic()
       const { archive, clusterId } = await save()
       // The next poll continues with the series of the new ID.
       if (clusterId !== series.clusterId) return
