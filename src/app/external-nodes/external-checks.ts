@@ -15,7 +15,7 @@ import { isNotChecked } from './outputs.js'
 /** Maximum nodes that are reported as no longer declared. */
 const maxAbandoned = 100
 
-export interface ExternalChecksDeps extends Omit<LeaderChecksDeps, 'settings'> {
+export interface ExternalChecksDeps extends LeaderChecksDeps {
   /** The checks in this server's files, by version. */
   readonly definitions: () => ReadonlyMap<string, CheckDefinition>
   /** Returns the leader if it is another server. */
@@ -38,10 +38,10 @@ export class ExternalChecks {
   /** The leader task. */
   start(): { close(): void } {
     const { catalog, definitions } = this.#deps
-    const deps = { ...this.#deps, settings: () => this.#settings }
+    const settings = (): Settings => this.#settings
     this.#running = [
-      new LeaderChecks(deps, declaredChecks(catalog, definitions)),
-      new LeaderChecks(deps, catalogChecks(catalog, deps.settings)),
+      new LeaderChecks(this.#deps, settings, declaredChecks(catalog, definitions)),
+      new LeaderChecks(this.#deps, settings, catalogChecks(catalog, settings)),
     ]
     return { close: () => void this.stop() }
   }

@@ -31,7 +31,6 @@ const maxReportWaitMs = 5000
 
 export interface LeaderChecksDeps extends Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'proxies' | 'secrets'> {
   readonly catalog: Catalog
-  readonly settings: () => Settings
   readonly isLeader: () => boolean
   readonly stalls: StallClock
   readonly log: Logger
@@ -58,6 +57,7 @@ const knownStatus = (status: string): CheckStatus => (isCheckStatus(status) ? st
 export class LeaderChecks {
   readonly loop: RoundLoop
   readonly #deps: LeaderChecksDeps
+  readonly #settings: () => Settings
   readonly #source: CheckSource
   readonly #runner: CheckRunner
   readonly #warnings: DeduplicatingLog
@@ -67,17 +67,24 @@ export class LeaderChecks {
   readonly #closed = new AbortController()
   readonly #unsubscribe: () => void
 
-  constructor(deps: LeaderChecksDeps, source: CheckSource) {
+  constructor(deps: LeaderChecksDeps, settings: () => Settings, source: CheckSource) {
+    const { catalog, clock, random, tls, proxies, secrets, log } = deps
     this.#deps = deps
+    this.#settings = settings
     this.#source = source
-    this.#warnings = new DeduplicatingLog(deps.log, deps.clock)
-    this.#firstFailures = new BurstLog(deps.log, deps.clock, {
+    this.#warnings = new DeduplicatingLog(log, clock)
+    this.#firstFailures = new BurstLog(log, clock, {
       level: 'warn',
       summary: 'more checks failed at their first run',
     })
-    this.loop = new RoundLoop({ ...deps, topics: () => source.topics(), round: () => this.#round() })
+    this.loop = new RoundLoop({ catalog, clock, topics: () => source.topics(), round: () => this.#round() })
     this.#runner = createCheckRunner({
-      ...deps,
+      clock,
+      random,
+      tls,
+      proxies,
+      ...(secrets && { secrets }),
+      log,
       concurrency,
       aliases: this.#aliases(),
       reports: {
@@ -125,12 +132,12 @@ export class LeaderChecks {
   }
 
   async #round(): Promise<boolean> {
-    const { clock, settings } = this.#deps
+    const { clock } = this.#deps
     const started = clock.monotonic()
     try {
       this.#assign()
       this.loop.charge(clock.monotonic() - started)
-      if (this.#running.size > 0) this.loop.repeatIn(Math.max(retryMs, settings().checkUpdateInterval / 10))
+      if (this.#running.size > 0) this.loop.repeatIn(Math.max(retryMs, this.#settings().checkUpdateInterval / 10))
       await this.#write([...this.#running.values()].filter(check => this.#isDue(check)))
     } catch (error) {
       this.#discard(errorMessage(error))
@@ -149,7 +156,7 @@ export class LeaderChecks {
   }
 
   #start(key: string, assigned: AssignedCheck): void {
-    const { catalog, clock, settings } = this.#deps
+    const { catalog, clock } = this.#deps
     const { status = '', output = '' } = catalog.checks.get(assigned.node, assigned.id) ?? {}
     const isChanged = this.#running.has(key)
     const defined = assigned.define()
@@ -163,7 +170,7 @@ export class LeaderChecks {
     this.#stop(key)
     this.#running.set(key, check)
     if (typeof defined === 'string') {
-      check.latest = { status: undefined, output: notCheckedBy(settings().nodeName, defined) }
+      check.latest = { status: undefined, output: notCheckedBy(this.#settings().nodeName, defined) }
       return
     }
     if (isNotChecked(output)) check.latest = { status: undefined, output: '' }
@@ -182,7 +189,7 @@ export class LeaderChecks {
   }
 
   #report(key: string, status: CheckStatus, output: string): void {
-    const { nodeName, discardCheckOutput } = this.#deps.settings()
+    const { nodeName, discardCheckOutput } = this.#settings()
     this.#deps.stalls.poll()
     const check = this.#running.get(key)
     if (check === undefined) return
@@ -206,13 +213,13 @@ export class LeaderChecks {
    * waits for `check_update_interval`. Any other change is due at once.
    */
   #isDue({ assigned: { node, id }, latest, writtenAt }: RunningCheck): boolean {
-    const { catalog, clock, settings } = this.#deps
+    const { catalog, clock } = this.#deps
     const stored = catalog.checks.get(node, id)
     if (latest === undefined || stored === undefined) return false
     if ((latest.status ?? stored.status) !== stored.status) return true
     if (latest.output === stored.output) return false
     const isDeferred = isResult(latest.output) && isResult(stored.output)
-    return !isDeferred || clock.monotonic() - writtenAt >= settings().checkUpdateInterval
+    return !isDeferred || clock.monotonic() - writtenAt >= this.#settings().checkUpdateInterval
   }
 
   async #write(checks: readonly RunningCheck[]): Promise<void> {

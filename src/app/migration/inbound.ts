@@ -95,5 +95,24 @@ function mirror(deps: MirroringDeps, source: ConsulApi, closed: AbortSignal): Pr
   const onOwnCopies = (count: number): void => {
     if (!closed.aborted) deps.onOwnCopies(count)
   }
-  return mirrorConsul({ ...deps, ...mirrorReports(deps, address), source, prefixes, excluded, onOwnCopies }, closed)
+  const { catalog, cache, clock, onStarted } = deps
+  const { onCopied, onError, onHidden, onInvalid, onLocked } = mirrorReports(deps, address)
+  return mirrorConsul(
+    {
+      catalog,
+      source,
+      cache,
+      clock,
+      prefixes,
+      excluded,
+      onStarted,
+      onOwnCopies,
+      onCopied,
+      onError,
+      onHidden,
+      onInvalid,
+      onLocked,
+    },
+    closed,
+  )
 }

@@ -30,7 +30,14 @@ export class MirrorTask {
     this.#protection = new MirrorProtection(deps)
     this.#failures = new MirrorFailures(deps.settings.mirror.address)
     this.#exclusions = new MirrorExclusions(deps)
-    this.#export = new MirrorExport({ ...deps, anyone: () => this.#protection.anonymousPermissions() })
+    this.#export = new MirrorExport({
+      settings: deps.settings,
+      catalog: deps.catalog,
+      clock: deps.clock,
+      log: deps.log,
+      metrics: deps.metrics,
+      anyone: () => this.#protection.anonymousPermissions(),
+    })
     deps.metrics.gauge(
       'mirror.lag_seconds',
       'Age of the oldest change in Consul that the leader may have yet to mirror; 0 if there is none',
@@ -66,17 +73,20 @@ export class MirrorTask {
   }
 
   #start(): void {
+    const { catalog, clock, log } = this.#deps
     const settings = this.#settings
     const { mirror } = settings
     const cache = new ConsulCache({
       consul: () => consulApiOf(mirror),
-      clusterId: () => this.#deps.catalog.clusterId.get(),
-      clock: this.#deps.clock,
+      clusterId: () => catalog.clusterId.get(),
+      clock,
     })
     this.#lagSeconds = () => (mirror.address === '' ? NaN : cache.lagSeconds)
     const inbound = startMirroring({
-      ...this.#deps,
       settings,
+      catalog,
+      clock,
+      log,
       cache,
       protection: this.#protection,
       failures: this.#failures,
