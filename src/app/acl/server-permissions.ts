@@ -62,7 +62,14 @@ export class ServerPermissions implements RpcTokenResolver {
   constructor(deps: ServerPermissionsDeps) {
     this.#deps = deps
     const { settings, wan, clock } = deps
-    this.#primary = new RemoteTokenResolver({ ...settings.acl, pool: primaryTokenResolver(settings, wan), clock })
+    const { ttl, downPolicy, defaultPolicy } = settings.acl
+    this.#primary = new RemoteTokenResolver({
+      ttl,
+      downPolicy,
+      defaultPolicy,
+      pool: primaryTokenResolver(settings, wan),
+      clock,
+    })
   }
 
   /**

@@ -94,12 +94,10 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
   })
   const guard = new ClusterGuard({ isServer: settings.server, clock: deps.clock, log: deps.log.child('cluster') })
   const rejections = new RecentFailures(deps.clock, rejectionTtlMs)
-  const shared = { ...openClients(deps, { isServer: settings.server, key, guard }), access, key, guard, rejections }
+  const { client, remote, agentRpc, wanGuard } = openClients(deps, { isServer: settings.server, key, guard })
+  let server: RpcServer
   try {
-    return {
-      server: await listen(settings, deps, { ...shared, bindPorts: settings.enrollment !== 'pending' }),
-      ...shared,
-    }
+    server = await listen(settings, deps, { access, guard, rejections, bindPorts: settings.enrollment !== 'pending' })
   } catch (error) {
     const optional = settings.dev || settings.hasNoRole
     if (
@@ -110,8 +108,9 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     )
       throw error
     deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
-    return { server: await listen(settings, deps, { ...shared, bindPorts: false }), ...shared }
+    server = await listen(settings, deps, { access, guard, rejections, bindPorts: false })
   }
+  return { server, client, remote, agentRpc, rejections, access, key, guard, wanGuard }
 }
 
 function openClients(

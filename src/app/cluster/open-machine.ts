@@ -18,10 +18,12 @@ interface MachineDeps
 }
 
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
-export function openMachine({ config, agent, membership, problems, closers, ...deps }: MachineDeps): Machine {
+export function openMachine(deps: MachineDeps): Machine {
+  const { config, agent, membership, history, clock, problems, closers } = deps
   let hasMoved = false
   const watch = new AddressWatch({
-    ...deps,
+    history,
+    clock,
     log: deps.log.child('cluster'),
     settings: config.settings,
     restart: () => {

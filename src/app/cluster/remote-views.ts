@@ -31,7 +31,7 @@ interface DatacenterViews {
 /** Opens each datacenter's views on the first query for it. */
 function openLazily(
   { views: rateLimited, clock, log, closers }: RemoteViewsDeps,
-  connectionFor: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter' | 'mayDefer'>,
+  optionsFor: (datacenter: string) => Omit<ViewsOptions, 'rateLimit' | 'token'>,
 ): DatacenterViewsCache {
   const remotes = new Map<string, DatacenterViews>()
   return {
@@ -39,7 +39,7 @@ function openLazily(
     open: datacenter => {
       const known = remotes.get(datacenter)
       if (known !== undefined) return known
-      const views = rateLimited.open(datacenter, { clock, log: log.child('views'), ...connectionFor(datacenter) })
+      const views = rateLimited.open(datacenter, optionsFor(datacenter))
       closers.add(`views of ${datacenter}`, () => {
         views.close()
       })
@@ -71,10 +71,10 @@ function openLazily(
   }
 }
 
-const freshnessOf = ({ views }: RemoteViewsDeps): Pick<DnsViews, 'age' | 'barrier'> => ({
-  age: datacenter => views.all.get(datacenter)?.age() ?? 0,
-  barrier: datacenter => views.all.get(datacenter)?.barrier() ?? Promise.resolve(true),
-})
+const ageOf = ({ views }: RemoteViewsDeps, datacenter: string): number => views.all.get(datacenter)?.age() ?? 0
+
+const barrierOf = ({ views }: RemoteViewsDeps, datacenter: string): Promise<boolean> =>
+  views.all.get(datacenter)?.barrier() ?? Promise.resolve(true)
 
 interface DatacenterViewsCache {
   known(datacenter: string): DatacenterViews | undefined
@@ -88,15 +88,21 @@ interface DatacenterViewsCache {
 export function serverRemoteViews(
   deps: RemoteViewsDeps,
   wan: Wan,
-  hubOptions: Pick<ViewHubOptions, 'callerOf' | 'members'>,
+  { members, callerOf }: Required<Pick<ViewHubOptions, 'members'>> & Pick<ViewHubOptions, 'callerOf'>,
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
-  const remotes = openLazily(deps, datacenter => ({ rpc: deps.rpc.remote, servers: wan.selector(datacenter) }))
+  const remotes = openLazily(deps, datacenter => ({
+    rpc: deps.rpc.remote,
+    servers: wan.selector(datacenter),
+    clock: deps.clock,
+    log: deps.log.child('views'),
+  }))
   const hubs = new Map<string, ViewHub>()
   const isKnown = (datacenter: string): boolean => wan.servers(datacenter).length > 0
   return {
     of: datacenter => (isKnown(datacenter) ? remotes.open(datacenter).catalog : undefined),
     partial: datacenter => datacenter !== '',
-    ...freshnessOf(deps),
+    age: datacenter => ageOf(deps, datacenter),
+    barrier: datacenter => barrierOf(deps, datacenter),
     ready: (datacenter, kind, name) => {
       if (datacenter === '') return true
       return isKnown(datacenter) || remotes.known(datacenter) !== undefined
@@ -109,7 +115,8 @@ export function serverRemoteViews(
       if (known !== undefined || !isKnown(datacenter)) return known
       const { catalog, views, ready } = remotes.open(datacenter)
       const hub = new ViewHub({
-        ...hubOptions,
+        members,
+        ...(callerOf && { callerOf }),
         catalog,
         loadRemote: ready,
         clock: deps.clock,
@@ -131,18 +138,21 @@ export function clientRemoteViews(
   pool: ServerPool,
   localReady: Ready,
 ): RemoteViews & { open(datacenter: string): Views } {
-  const { clock, rpc } = deps
+  const { clock, rpc, log } = deps
   const remotes = openLazily(deps, datacenter => ({
     datacenter,
     rpc: rpc.client,
     servers: pool.selector,
     mayDefer: true,
+    clock,
+    log: log.child('views'),
   }))
   const known = new KnownDatacenters(pool, clock)
   return {
     of: datacenter => (known.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
     partial: () => true,
-    ...freshnessOf(deps),
+    age: datacenter => ageOf(deps, datacenter),
+    barrier: datacenter => barrierOf(deps, datacenter),
     open: datacenter => {
       known.add(datacenter)
       return remotes.open(datacenter).views

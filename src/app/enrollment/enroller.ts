@@ -164,8 +164,9 @@ export class Enroller {
         status: 409,
         hint: 'set retry_join, or run "muster join TOKEN ADDRESS"',
       })
-    const agent = { isOwnCluster: this.#hasKeyOf(token), isListening: rpc.server.ports.lan !== 0 }
-    const datacenter = await preflight(token, { config, node, ...this.#role, ...agent })
+    const isOwnCluster = this.#hasKeyOf(token)
+    const isListening = rpc.server.ports.lan !== 0
+    const datacenter = await preflight(token, { config, node, catalog: this.#role.catalog, isOwnCluster, isListening })
     let pending = { ...pendingEnrollment(dataDir, node, ca), ...(previousSecrets && { secrets: previousSecrets }) }
     const { secrets } = pending
     const request = (): ReturnType<typeof requestEnrollment> => {
@@ -180,7 +181,7 @@ export class Enroller {
           datacenter,
           secrets,
         },
-        { ...targets, addresses, port: settings.ports.serfLan || defaultLanPort, ca },
+        { addresses, autoJoin: targets.autoJoin, port: settings.ports.serfLan || defaultLanPort, ca },
         { clock, signal: this.#closing.signal },
       )
     }
