@@ -163,7 +163,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   // The role: a server or a client agent.
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
   const opened = await (server?.openRole(deps, options, singleServerStore)
-    ?? clientRole({ ...deps, persistence, restart }))
+    ?? clientRole(deps, { persistence, restart }))
   const role = withEnrollment(opened, { ...deps, config, restart })
   const { catalog } = role
   // The directory is not locked until this point, by the store or by etcd.

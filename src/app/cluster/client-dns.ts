@@ -28,7 +28,7 @@ interface ClientDnsDeps {
 export function openClientDns(
   deps: RoleDeps,
   { pool, views, permissions, rpcLimiter }: ClientDnsDeps,
-): Pick<AgentRole, 'dns' | 'localEntries'> & { readonly persisted: PersistedViews | undefined } {
+): Required<Pick<AgentRole, 'dns' | 'localEntries'>> & { readonly persisted: PersistedViews | undefined } {
   const { settings, tokens, denials, clock } = deps
   const token = (): string => tokens.dns
   const onDenied = recordDnsDenial(denials)

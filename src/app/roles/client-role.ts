@@ -28,14 +28,23 @@ import { watchViewedNode } from '../cluster/watch-viewed-node.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
+/** What a client agent needs to become a node of its own if it is a clone. */
+type CloneDeps = Pick<NewNodeIdDeps, 'persistence' | 'restart'>
+
+interface MembershipDeps extends CloneDeps {
+  readonly pool: ServerPool
+  readonly probeKey: string
+  readonly onLeft: () => void
+}
+
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentRole> {
+export async function clientRole(deps: RoleDeps, { persistence, restart }: CloneDeps): Promise<AgentRole> {
   const { settings, rpc, clock, log, closers } = deps
   const pool = await openPool(deps)
   const rpcLimiter = new FairLimiter(clock, rpcLimitOf(settings.limits))
   const permissions = openPermissions(deps, pool)
   const probeKey = openProbeKey(deps)
-  const membership = openMembership({ ...deps, probeKey }, pool, () => persisted?.discard())
+  const membership = openMembership(deps, { pool, probeKey, persistence, restart, onLeft: () => persisted?.discard() })
   const views = deps.views.open('', {
     rpc: rpc.client,
     servers: pool.selector,
@@ -52,7 +61,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
   closers.add('catalog', () => {
     catalog.close()
   })
-  const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions, rpcLimiter })
+  const { persisted, dns, localEntries } = openClientDns(deps, { pool, views, permissions, rpcLimiter })
   const report = async (update: CoordinateUpdate): Promise<void> => {
     await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
   }
@@ -94,7 +103,8 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
       ofDatacenters: () => [],
     },
     eventFeed: eventFeedOf(deps, pool),
-    ...dns,
+    dns,
+    localEntries,
     start: async () => {
       await membership.start()
       coordinates.start()
@@ -154,9 +164,8 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
 }
 
 function openMembership(
-  deps: RoleDeps & NewNodeIdDeps & { readonly probeKey: string },
-  pool: ServerPool,
-  onLeft: () => void,
+  deps: RoleDeps,
+  { pool, probeKey, persistence, restart, onLeft }: MembershipDeps,
 ): ClientMembership {
   const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal } = deps
   const { cluster, dataDir } = settings
@@ -169,7 +178,7 @@ function openMembership(
     pool,
     knownAddresses,
     guard: rpc.guard,
-    probeKey: deps.probeKey,
+    probeKey,
     machine: deps.machine,
     problemReport: () => deps.problems.report(clock),
     agentRpc: rpc.agentRpc,
@@ -183,8 +192,8 @@ function openMembership(
     onConnected: serversChanged,
     onLeft,
     extendFailures: failures => withKeyringOverride(failures, deps),
-    onCloned: takeNewNodeId(deps),
-    onDuplicated: giveUpCopiedEnrollment(deps),
+    onCloned: takeNewNodeId({ settings, nodeId, persistence, restart, clock, log }),
+    onDuplicated: giveUpCopiedEnrollment({ settings, restart, log }),
     onJoinExhausted: onFatal,
     clock,
     random,

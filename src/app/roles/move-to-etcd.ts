@@ -21,7 +21,7 @@ import type { MoveFailures } from './move-failures.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
-interface SecondServerDeps extends RoleDeps {
+interface SecondServerDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'log'> {
   readonly catalog: Catalog
   readonly config: StartConfig
   readonly moveFailures: MoveFailures

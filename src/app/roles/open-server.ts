@@ -34,9 +34,12 @@ export async function openRole(
 
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
 export function openMembership({ membership, catalog }: AgentRole, deps: RoleDeps, options: RoleChanges): Membership {
-  const { restart } = options
-  const { server, engine, hasNoRole } = deps.settings
-  if (server && engine !== 'etcd') acceptSecondServer({ ...options, ...deps, catalog })
+  const { settings, nodeId, rpc, clock, random, log } = deps
+  const { config, moveFailures, restart } = options
+  const { server, engine, hasNoRole } = settings
+  if (server && engine !== 'etcd')
+    acceptSecondServer({ settings, nodeId, rpc, catalog, config, moveFailures, restart, clock, log })
   logIfEtcdMissing(deps)
-  return hasNoRole ? unassignedRoleMembership(membership, { ...deps, catalog, restart }) : membership
+  if (!hasNoRole) return membership
+  return unassignedRoleMembership(membership, { settings, nodeId, rpc, catalog, restart, clock, random, log })
 }

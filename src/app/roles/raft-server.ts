@@ -43,7 +43,12 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     etcdProcess: process,
     openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
-    retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
+    retryJoin: {
+      addresses: targets.addresses,
+      autoJoin: targets.autoJoin,
+      interval: cluster.retryInterval,
+      maxAttempts: cluster.retryMax,
+    },
     onJoinExhausted: deps.onFatal,
     onBootstrapFailed: error => {
       if (deps.previousStore === undefined) return

@@ -16,7 +16,6 @@ import type {
 } from '../../cluster/index.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
-import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { ChangeLogs, FleetSource, Forwarding, JoinTokenIssuer } from '../../http/index.js'
@@ -66,11 +65,6 @@ export interface RoleDeps {
   readonly onFatal: (error: MusterError) => void
 }
 
-/** Only servers decide that something has failed, so only they need to know whether they were stalled. */
-export interface ServerDeps extends RoleDeps {
-  readonly stalls: StallClock
-}
-
 export interface ServerChangeLog extends ChangeLogs {
   /** Starts writing. Call it once the data directory is locked. */
   start(): void
@@ -91,7 +85,7 @@ export interface AgentRole {
   readonly coordinates?: ServerCoordinates
   readonly datacenters?: RemoteDatacenters
   /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
-  readonly keyrings?: KeyringOperator
+  readonly keyrings?: KeyringOperator | undefined
   /** Absent on a client agent. */
   readonly declarations?: Declarations
   /** Absent on a client agent. */

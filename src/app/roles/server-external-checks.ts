@@ -1,10 +1,18 @@
 import type { AgentInfo, Catalog } from '../../catalog/index.js'
 import type { ClusterMembership } from '../../cluster/index.js'
 import type { Declarations } from '../../declared/index.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ExternalChecks } from '../external-nodes/external-checks.js'
-import type { ServerDeps } from './role.js'
+import type { RoleDeps } from './role.js'
+
+interface ServerComponents {
+  readonly catalog: Catalog
+  readonly declarations: Declarations
+  readonly stalls: StallClock
+  readonly membership: () => ClusterMembership
+}
 
 /** Returns the server that runs the leader tasks, unless it is this one or unknown. */
 export function otherLeader(catalog: Catalog, membership: ClusterMembership, self: string): AgentInfo | undefined {
@@ -18,10 +26,8 @@ export function otherLeader(catalog: Catalog, membership: ClusterMembership, sel
 }
 
 export function openExternalChecks(
-  { settings, nodeId, clock, random, checkTls: tls, proxies, secrets, log, problems, stalls, closers }: ServerDeps,
-  catalog: Catalog,
-  declarations: Declarations,
-  membership: () => ClusterMembership,
+  { settings, nodeId, clock, random, checkTls: tls, proxies, secrets, log, problems, closers }: RoleDeps,
+  { catalog, declarations, stalls, membership }: ServerComponents,
 ): ExternalChecks {
   const checks = new ExternalChecks(
     {

@@ -62,9 +62,9 @@ export function registerHandlers(
   registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
-  new ViewHub({ ...hubOptionsOf(catalog, permissions), catalog, clock, age }).register(server, datacenter =>
-    views.hub(datacenter),
-  )
+  const { members, callerOf } = hubOptionsOf(catalog, permissions)
+  const hub = new ViewHub({ catalog, clock, age, members, ...(callerOf && { callerOf }) })
+  hub.register(server, datacenter => views.hub(datacenter))
   registerDatacenters(server, async () => {
     if (!catalog.loaded) await catalog.barrier()
     return wan.datacenters().slice(1)

@@ -35,7 +35,7 @@ import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { ServerClusterId } from '../cluster/server-cluster-id.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
-import type { AgentRole, RoleDeps, ServerChangeLog, ServerDeps } from './role.js'
+import type { AgentRole, RoleDeps, ServerChangeLog } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
@@ -65,16 +65,16 @@ export interface ServerBackend {
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRole {
-  const { settings, nodeId, rpc, tokens, clock, random, log, problems, closers } = roleDeps
+export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
+  const { settings, nodeId, rpc, tokens, clock, random, log, metrics, problems, closers } = deps
   const { acl, datacenter } = settings
   const { catalog, changeLog, store, lastContact = () => 0 } = backend
   const isSingleServer = store === 'single-server'
+  // Only servers decide that something has failed, so only they need to know whether they were stalled.
   const stalls = new StallClock(clock)
   closers.add('stall clock', () => {
     stalls.close()
   })
-  const deps: ServerDeps = { ...roleDeps, stalls }
   const clusterId = new ServerClusterId(deps, catalog)
 
   // The membership depends on the WAN and the leader's tasks, which in turn read the membership. The cycle is safe,
@@ -93,9 +93,18 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       wan,
       clock,
     })
-  const mirror = new MirrorTask({ ...deps, catalog, callers, log: log.child('mirror') })
+  const mirror = new MirrorTask({
+    settings,
+    catalog,
+    callers,
+    tokens,
+    clock,
+    log: log.child('mirror'),
+    metrics,
+    problems,
+  })
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
-  const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
+  const externalChecks = openExternalChecks(deps, { catalog, declarations, stalls, membership: () => membership })
   const probeKey = openProbeKey(deps)
   const reports = new ReportTable(clock)
   const membership: ClusterMembership = new ClusterMembership({
@@ -160,7 +169,11 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const datacenters = failoverDatacenters(deps, catalog, wan, callers)
   const queriesOf = queriesFor(deps, catalog, datacenters, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
-  registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
+  registerHandlers(
+    deps,
+    { catalog, readiness, lastContact },
+    { membership, wan, views, queriesOf, permissions: callers },
+  )
 
   const membershipWithWan = withWan(membership, wan)
   monitorAcls(deps, backend, membershipWithWan)
@@ -214,7 +227,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       ofDatacenters: () => wan.coordinates(),
     },
     datacenters,
-    ...keyringsOf(deps, membership, wan),
+    keyrings: keyringsOf(deps, membership, wan),
     ...(permissions && { permissions }),
     ...(callers && { callers }),
     dns: {
@@ -291,11 +304,14 @@ function keyringsOf(
   { settings, nodeId, rpc, identities, clock }: RoleDeps,
   membership: ClusterMembership,
   wan: Wan,
-): Pick<AgentRole, 'keyrings'> {
+): Keyrings | undefined {
   const { keyring, verifyOutgoing } = identities.agent
-  if (keyring === undefined) return {}
-  const keyrings = new Keyrings({
-    ...rpc,
+  if (keyring === undefined) return undefined
+  return new Keyrings({
+    server: rpc.server,
+    client: rpc.client,
+    remote: rpc.remote,
+    agentRpc: rpc.agentRpc,
     keyring,
     verifyOutgoing,
     clock,
@@ -304,7 +320,6 @@ function keyringsOf(
     servers: () => membership.servers(),
     wan,
   })
-  return { keyrings }
 }
 
 function monitorAcls(

@@ -22,7 +22,7 @@ import type { RoleDeps } from './role.js'
 import { assertNoDataLoss } from './single-server-data.js'
 import { selfServer } from '../cluster/self-info.js'
 
-interface UnassignedRoleDeps extends RoleDeps {
+interface UnassignedRoleDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'random' | 'log'> {
   readonly catalog: Catalog
   readonly restart: () => void
 }
