@@ -4,8 +4,8 @@ import { checkProxies, createCheckRunner, type CheckRunner } from '../checks/ind
 import { logMembers, rpcLimitOf, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
-import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
-import { createHttpServer, type HttpServer } from '../http/index.js'
+import type { DnsServer } from '../dns/index.js'
+import type { HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { reloadSystemCas } from '../lib/tls/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
@@ -23,8 +23,9 @@ import { openMachine } from './cluster/open-machine.js'
 import { openIdentities } from './cluster/identity.js'
 import { persistRole } from './lifecycle/role-file.js'
 import { isSingleServer } from '../config/index.js'
+import { openDns } from './open-dns.js'
+import { openHttp } from './open-http.js'
 import { openMetrics } from './open-metrics.js'
-import { openWebUi } from './web-ui-files.js'
 import { openDenials } from './acl/acl-denials.js'
 import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './acl/http-acl.js'
@@ -94,13 +95,13 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
 }
 
 async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> {
-  const { config, logs, clock, random, restart, onFatal } = options
+  const { config, logs, moveFailures, sharesProcess = false, clock, random, restart, onFatal } = options
   const { settings, persistence } = config
   const log = logs.root
 
   // The node's identity. Server code is loaded now, not on first use: an upgrade may remove a running agent's files.
   const server = settings.engine === 'none' ? undefined : await import('./roles/open-server.js')
-  const metrics = openMetrics(settings, { ...options, log: log.child('metrics'), closers })
+  const metrics = openMetrics(settings, { clock, log: log.child('metrics'), closers, sharesProcess })
   const singleServerStore = isSingleServer(settings)
     ? await server?.openSingleServerStore(settings, log.child('store'))
     : undefined
@@ -146,7 +147,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     proxies,
     checkTls: certificates.checks,
     machine: openMachine({
-      ...options,
+      config,
+      history: options.history,
+      restartAtNewAddress: options.restartAtNewAddress,
+      clock,
       log,
       problems,
       closers,
@@ -164,7 +168,21 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
   const opened = await (server?.openRole(deps, options, singleServerStore)
     ?? clientRole(deps, { persistence, restart }))
-  const role = withEnrollment(opened, { ...deps, config, restart })
+  const role = withEnrollment(opened, {
+    settings,
+    nodeId,
+    config,
+    rpc,
+    identities,
+    tokens,
+    secrets,
+    restart,
+    clock,
+    random,
+    log,
+    problems,
+    closers,
+  })
   const { catalog } = role
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
@@ -202,19 +220,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   config.setKnownServices(() => agent.knownServices())
 
   // DNS and HTTP. Templates and remote execution use the HTTP API, which in turn reports on or notifies them.
-  const httpAcl = openHttpAcl(role, deps)
-  const init = server && new server.ClusterInit({ ...options, ...deps, ...httpAcl, agent, membership })
-  const dns = createDnsServer({
-    settings,
-    catalog,
-    ready: () => (role.isSingleServer ? agent.readiness().ready : catalog.loaded),
-    log: log.child('dns'),
-    metrics,
-    clock,
-    random,
-    ...role.dns,
-    ...(role.localEntries && { fallback: role.localEntries(agent) }),
-  })
+  const { acl, access } = openHttpAcl(role, deps)
+  const init =
+    server && new server.ClusterInit({ config, agent, membership, rpc, identities, access, restart, clock, log })
+  const dns = openDns(deps, role, agent)
   const templates = new DeclaredTemplates({
     agent,
     api: () => http,
@@ -226,26 +235,17 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     log: log.child('template'),
     metrics,
   })
-  const http: HttpServer = createHttpServer({
-    ...role,
-    ...httpAcl,
-    init,
-    settings,
-    certificates: certificates.https,
+  const http: HttpServer = openHttp(deps, role, {
     agent,
     membership,
-    logs,
-    metrics,
-    clock,
-    random,
+    acl,
+    access,
+    init,
+    certificates: certificates.https,
+    dns,
     templates,
-    problems,
-    webUi: openWebUi(settings),
-    lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
-    dnsQueries: () => dns.totalQueries,
+    logs,
     stopAgent: options.stopOnCommand,
-    clusterPort: rpc.server.ports.lan,
-    traceDns: name => dns.trace(name),
     internalEvents: event => {
       remoteExec?.handleEvent(event)
     },
@@ -253,7 +253,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const remoteExec = settings.cluster.disableRemoteExec
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
-  problems.add(...agentProblems({ ...options, ...deps, role, dns, http, templates, agent, certificates, runners }))
+  problems.add(
+    ...agentProblems(deps, { config, moveFailures, role, dns, http, templates, agent, certificates, runners }),
+  )
   const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
   problems.add(() => watches.problems())
   const deployment = new DeploymentTracker({
@@ -314,7 +316,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     memberLog.close()
   })
   persistRole(settings)
-  const name = retainName({ ...deps, restart }, role)
+  const name = retainName({ settings, nodeId, tokens, load: deps.load, restart, clock, log }, role)
   closers.add('node name', () => {
     name.close()
   })

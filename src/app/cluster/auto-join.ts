@@ -1,9 +1,11 @@
 import { AutoJoin, isLookup } from '../../auto-join/index.js'
 import type { RoleDeps } from '../roles/role.js'
 
+type AutoJoinDeps = Pick<RoleDeps, 'settings' | 'secrets' | 'clock' | 'random' | 'log' | 'closers'>
+
 /** Splits `retry_join` or `retry_join_wan` into plain addresses and an `AutoJoin` for its lookups, if any. */
 export function openAutoJoin(
-  { settings: { cluster }, secrets, clock, random, log, closers }: RoleDeps,
+  { settings: { cluster }, secrets, clock, random, log, closers }: AutoJoinDeps,
   scope: 'lan' | 'wan',
 ): { readonly addresses: readonly string[]; readonly autoJoin: AutoJoin | undefined } {
   const all = scope === 'lan' ? cluster.retryJoin : cluster.retryJoinWan

@@ -27,7 +27,20 @@ import { createTokenCommand, joinAgainHint } from './join-again-hint.js'
 import { assertAddresses } from './join-arguments.js'
 import { preflight, settingsWith } from './preflight.js'
 
-export interface EnrollerDeps extends RoleDeps {
+export interface EnrollerDeps extends Pick<
+  RoleDeps,
+  | 'settings'
+  | 'nodeId'
+  | 'rpc'
+  | 'identities'
+  | 'tokens'
+  | 'secrets'
+  | 'clock'
+  | 'random'
+  | 'log'
+  | 'problems'
+  | 'closers'
+> {
   readonly config: StartConfig
   /** Restarts the agent within the process. */
   readonly restart: () => void

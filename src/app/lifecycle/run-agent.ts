@@ -48,7 +48,7 @@ interface ProcessState extends Pick<DaemonOptions, 'history'> {
 
 /** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart. */
 async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): Promise<number | 'restart'> {
-  const { manager, moveFailures } = shared
+  const { manager, moveFailures, history } = shared
   const earlyLog = new EarlyLog()
   const lifecycle = new Lifecycle(earlyLog.child('agent'))
   const config = tryReadConfig(flags, earlyLog, io)
@@ -70,14 +70,20 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
     if (settings.pidFile !== '') removePidFile = writePidFile(settings.pidFile)
     warnIfScriptChecksExposed(settings, logs)
     warnIfDataDirShared(settings.dataDir, logs.root.child('agent'))
+    const { stop, stopOnCommand, restart, restartAtNewAddress, onFatal } = controlsOf(lifecycle, io)
     const daemon = await startDaemon({
-      ...shared,
       config,
       logs,
+      moveFailures,
+      history,
       isService: manager.isPresent,
       clock: systemClock,
       random: Math.random,
-      ...controlsOf(lifecycle, io),
+      stop,
+      stopOnCommand,
+      restart,
+      restartAtNewAddress,
+      onFatal,
     })
     started = true
     lifecycle.markRunning(daemon)

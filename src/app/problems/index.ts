@@ -22,10 +22,9 @@ import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './sync-pro
 import { templateProblems } from './template-problems.js'
 import { viewProblems } from './view-problems.js'
 
-interface AgentProblemsDeps extends Pick<
-  RoleDeps,
-  'settings' | 'identities' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'
-> {
+type AgentProblemsDeps = Pick<RoleDeps, 'settings' | 'identities' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'>
+
+interface AgentComponents {
   readonly agent: Agent
   readonly role: Pick<AgentRole, 'membership'>
   /** Grows when the agent creates another runner. */
@@ -39,8 +38,9 @@ interface AgentProblemsDeps extends Pick<
 }
 
 /** Returns the problem sources that every agent has. A role adds its own when it opens. */
-export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[] {
-  const { agent, settings, clock } = deps
+export function agentProblems(deps: AgentProblemsDeps, components: AgentComponents): readonly ProblemSource[] {
+  const { settings, clock } = deps
+  const { agent, role, runners, config, certificates, dns, http, templates, moveFailures } = components
   const addressProblems = (): readonly Problem[] => addressFamilyProblems(settings, deps.rpc.server.ports, hasIpv6)
   for (const { cause, remedy } of addressProblems()) deps.log.child('cluster').error(cause, { remedy })
   const usesConfiguredKey = (): boolean =>
@@ -49,23 +49,23 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     configProblems(agent, usesConfiguredKey),
     overrideProblems(agent),
     addressProblems,
-    certificateProblems(deps.certificates, () => agent.settings.tls, clock),
+    certificateProblems(certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),
     syncLagProblems(agent),
     retainedCheckProblems(agent),
     aliasProblems(agent),
     advisoryProblems(agent),
-    lateCheckProblems(deps.runners, settings.nodeName),
-    unsavedProblems(deps.config.persistence, settings.dataDir),
+    lateCheckProblems(runners, settings.nodeName),
+    unsavedProblems(config.persistence, settings.dataDir),
     diskProblems(settings.dataDir),
-    templateProblems(deps.templates),
+    templateProblems(templates),
     sourceProblems(agent),
     reapedServiceProblems(agent),
-    viewProblems(deps.views.all, deps.role.membership, settings.datacenter, clock),
-    dnsProblems(deps.dns),
-    () => deps.http.problems(),
+    viewProblems(deps.views.all, role.membership, settings.datacenter, clock),
+    dnsProblems(dns),
+    () => http.problems(),
     () => deps.rpc.server.problems(),
     unusedCatalogProblems(deps.previousStore),
-    moveProblems(deps.moveFailures, settings.nodeName),
+    moveProblems(moveFailures, settings.nodeName),
   ]
 }
