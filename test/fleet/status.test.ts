@@ -55,12 +55,14 @@ t.test('the status always notes that an agent has more problems than it lists', 
 
 t.test('the example in the manual is the output for such a fleet', async t => {
   const { catalog, clock, responses, join, report, instance, status } = await newFleet(t)
+  const build = '0.7.0'
+  for (const server of ['s1', 's2', 's3']) await join(server, build)
   await catalog.execute(membersFailed([idOf('s2')], hours(1), clock.now() - 240_000))
   responses.delete(idOf('s2'))
   const invalid = { subject: '/etc/muster/shop.json5:4', since: clock.now() - 12 * 60_000 }
   for (let i = 1; i <= 210; i++) {
     const name = i <= 40 ? `web-${i}` : `db-${i - 40}`
-    await join(name)
+    await join(name, build)
     report(name, i <= 40 ? [invalid] : [], 's1', 1)
   }
   report('db-2', [{ code: 'config-overridden', subject: 'service "postgres"', since: clock.now() - hours(3) }])
