@@ -45,6 +45,14 @@ const packedSpread = {
   message: 'List the properties themselves. If the function gets too long, split it by its jobs.',
 }
 
+const packedDeclaration = {
+  selector:
+    "VariableDeclarator[id.type='ArrayPattern'] > :matches(ArrayExpression:not(:has(> SpreadElement)), TSAsExpression[expression.type='ArrayExpression'])",
+  message: 'Write one declaration for each variable.',
+}
+
+const packedCode = [packedSpread, packedDeclaration]
+
 const dnsTerms = ['answer', 'answers', 'answered', 'question', 'questions', 'authority', 'authorities']
 
 // The rules that need types are in .oxlintrc.json.
@@ -86,7 +94,7 @@ export default tseslint.config(
         { code: 120, ignoreStrings: true, ignoreTemplateLiterals: true, ignoreRegExpLiterals: true, ignoreUrls: true },
       ],
       'max-lines-per-function': ['error', { max: 60, skipComments: true, skipBlankLines: true }],
-      'no-restricted-syntax': ['error', packedSpread],
+      'no-restricted-syntax': ['error', ...packedCode],
       'eqeqeq': 'error',
       'no-console': 'error',
       '@typescript-eslint/no-explicit-any': 'error',
@@ -139,7 +147,7 @@ export default tseslint.config(
       // Times that are only displayed.
       'src/app/problems/*.ts',
     ],
-    rules: { 'no-restricted-syntax': ['error', packedSpread, wallClockArithmetic] },
+    rules: { 'no-restricted-syntax': ['error', ...packedCode, wallClockArithmetic] },
   },
   {
     // Wiring is easiest to follow in one piece, in the order in which the components start.
@@ -158,7 +166,7 @@ export default tseslint.config(
       'max-lines': ['error', { max: 520 }],
       'max-lines-per-function': 'off',
       'no-console': 'off',
-      'no-restricted-syntax': ['error', packedSpread, ...looseAssertions],
+      'no-restricted-syntax': ['error', ...packedCode, ...looseAssertions],
     },
   },
   {
@@ -196,5 +204,6 @@ export default tseslint.config(
         fetch: 'readonly',
       },
     },
+    rules: { 'no-restricted-syntax': ['error', ...packedCode] },
   },
 )
