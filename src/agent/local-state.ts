@@ -45,6 +45,8 @@ export class LocalState implements LocalReads {
   readonly #checks = new CountedMap<string, LocalCheck>()
   readonly #checkIds = new Map<string, Set<string>>()
   readonly #reported = new Set<string>()
+  /** The checks that have had no result since they were edited. */
+  readonly #edited = new Set<string>()
   /** Copy-on-write, so that listeners can be added or removed during a notification. */
   #listeners: readonly ((change: LocalChange) => void)[] = []
   readonly #waits = new ServiceWaits()
@@ -167,6 +169,7 @@ export class LocalState implements LocalReads {
     }
     this.#store(check, before)
     const same = before !== undefined && sameData(before.definition, definition)
+    if (before !== undefined && !same) this.#edited.add(check.id)
     if (same && before.serviceName === check.serviceName && sameData(before.serviceTags, check.serviceTags))
       return undefined
     this.#notify({
@@ -184,6 +187,7 @@ export class LocalState implements LocalReads {
     if (check === undefined) return false
     this.#checks.delete(id)
     this.#reported.delete(id)
+    this.#edited.delete(id)
     this.#unlink(check)
     this.#notify({
       kind: 'check',
@@ -196,7 +200,7 @@ export class LocalState implements LocalReads {
 
   /**
    * Records a check result. An identical status and output is a no-op. A check's first result counts as a status
-   * change.
+   * change. So does a new output of the first result after an edit, which replaces that of the previous definition.
    */
   setStatus(id: string, status: CheckStatus, output: string): void {
     const before = this.#checks.get(id)
@@ -204,6 +208,7 @@ export class LocalState implements LocalReads {
     const storedOutput = this.#discardOutput ? '' : output
     const first = !this.#reported.has(id)
     this.#reported.add(id)
+    const followsEdit = this.#edited.delete(id)
     // Even a first result that equals the declared status must be persisted.
     if (!first && before.status === status && before.output === storedOutput) return
     const statusChanged = before.status !== status
@@ -211,7 +216,7 @@ export class LocalState implements LocalReads {
     this.#notify({
       kind: 'check',
       id,
-      op: first || statusChanged ? 'status' : 'output',
+      op: first || followsEdit || statusChanged ? 'status' : 'output',
       ...(statusChanged && { old: before.status }),
     })
   }

@@ -215,3 +215,19 @@ t.test('a full sync restores the results that the servers discarded after a rebo
   )
   t.strictSame(log.messages('warn'), [])
 })
+
+t.test('the first output of an edited check is synced at once, although its status stays the same', async t => {
+  const { local, sync, catalog } = await syncing(t)
+  await sync.start()
+  const report = async (output: string) => {
+    local.setStatus('disk', 'critical', output)
+    await sync.pushed()
+    return catalog.checks.get(own.node, 'disk')?.output
+  }
+  local.putCheck(check('disk'), apiOrigin)
+  t.equal(await report('before'), 'before')
+  local.putCheck({ ...check('disk'), notes: 'edited' }, apiOrigin)
+  await sync.pushed()
+  t.equal(await report('after the edit'), 'after the edit')
+  t.equal(await report('later'), 'after the edit', 'later outputs are delayed again')
+})
