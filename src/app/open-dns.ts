@@ -10,7 +10,7 @@ export function openDns({ settings, clock, random, log, metrics }: RoleDeps, rol
     settings,
     catalog,
     ready: () => (role.isSingleServer ? agent.readiness().ready : catalog.loaded),
-    log: log.child('dns'),
+    log,
     metrics,
     clock,
     random,
