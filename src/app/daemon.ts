@@ -185,7 +185,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   })
   const { catalog } = role
   // The directory is not locked until this point, by the store or by etcd.
-  if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
+  if (settings.dataDir !== '') {
+    removeStaleTempFiles(settings.dataDir, log)
+    markFormat(settings.dataDir, log)
+  }
   config.persistLastGood()
   const membership: Membership = server?.openMembership(role, deps, options) ?? role.membership
 
