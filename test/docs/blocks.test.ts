@@ -89,7 +89,7 @@ const forNameServers = fs.readdirSync('packaging/dns').map(name => fs.readFileSy
 const lines: BlockValidator = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
-/** Recorded responses. test/docs/reference.test.ts compares these pages with the recordings, which other tests replay. */
+/** Recorded responses. reference.test.ts compares these pages with the recordings, which other tests replay. */
 const isRecording = (where: string): boolean => where.startsWith('docs/reference/http/')
 const recorded: BlockValidator = (_, where) =>
   isRecording(where) ? [] : ['only the reference of the HTTP API is made of recordings']
