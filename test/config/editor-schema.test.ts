@@ -102,6 +102,11 @@ const examples = ['README.md', ...filesUnder('docs', /\.md$/)].flatMap(file =>
   file.startsWith(path.join('docs', 'reference', 'http')) ? [] : blocksOf(file, 'json', 'json5'),
 )
 
+t.test('the errors of a schema that was saved in a config directory explain where it belongs', async t => {
+  const [first] = validatePaths(['schemas/muster.schema.json']).diagnostics
+  t.match(first?.hint, 'move it out of the config directory')
+})
+
 t.test('an editor marks no example and no valid fixture, and most invalid fixtures', async t => {
   for (const { text, where } of examples) t.strictSame(await marksIn(JSON5.parse(text)), [], where)
   const invalid = { all: 0, marked: 0 }

@@ -159,12 +159,18 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string, parent: 
     code: 'unknown-key',
     message: `${quote(key)} is not a key of ${noun}`,
     hint:
-      nestedKeyHint([...path, ...key.split('.')], path.length)
+      savedSchemaHint(parent)
+      ?? nestedKeyHint([...path, ...key.split('.')], path.length)
       ?? spellingHint(key, node, parent)
       ?? otherBlockHint(key, path, parent[key])
       ?? 'see the schemas folder for all keys',
   }
 }
+
+const savedSchemaHint = ({ $id }: Fields): string | undefined =>
+  $id === 'muster.schema.json'
+    ? 'this file is the schema for editors, so move it out of the config directory'
+    : undefined
 
 /** The manual names a nested key with dots, as in `acl.enabled`, but a file cannot. */
 function nestedKeyHint(path: Path, from: number): string | undefined {
