@@ -17,6 +17,8 @@ export function durationHint(value: unknown): string | undefined {
   const text = isShort(String(value)) ? String(value) : ''
   const days = /^(\d{1,4})\s*d(?:ays?)?$/.exec(text)?.[1]
   if (days !== undefined) return `there are no days: write "${Number(days) * 24}h"`
+  const [, count, unit] = /^(\d{1,6})\s*(ms|s|m|h)(?:ec(?:ond)?s?|in(?:ute)?s?|ours?)?$/.exec(text) ?? []
+  if (count !== undefined && unit !== undefined) return `write "${count}${unit}"`
   // A larger number is meant in milliseconds or nanoseconds.
   const isSeconds = /^\d{1,6}(?:\.\d+)?$/.test(text) && parseDuration(`${text}s`) !== undefined
   if (!isSeconds) return 'units are ns, us, ms, s, m and h'
