@@ -7,5 +7,6 @@
   entry: packaging/ci/muster.sh validate
   # Only the user knows the directories that agents load. Without them in `args`, the changed files are validated.
   files: \.(json5?|hcl)$
+  exclude: (^|/)muster\.schema\.json$
   # The first run downloads muster, and definitions in different files must be validated together.
   require_serial: true

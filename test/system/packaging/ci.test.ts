@@ -28,6 +28,7 @@ interface Hook {
   readonly id: string
   readonly entry: string
   readonly files: string
+  readonly exclude: string
 }
 
 const yaml = (name: string, text = fs.readFileSync(name, 'utf8')): unknown => defaultLoadersSync['.yaml'](name, text)
@@ -169,6 +170,8 @@ t.test("muster's pre-commit hook validates the config files passed to it", async
   const files = new RegExp(hook.files)
   for (const name of ['conf/a.json', 'a.json5', 'a.hcl']) t.match(name, files)
   t.notMatch('conf/README.md', files)
+  const excluded = new RegExp(hook.exclude)
+  t.strictSame([excluded.test('muster.schema.json'), excluded.test('conf/a.json')], [true, false])
 
   // As pre-commit clones it.
   await run('git', ['init', '--quiet', copy])
