@@ -27,11 +27,12 @@ const unchecked = {
 }
 
 /** As in the agent, an empty value does not count. */
-const isSet = { not: { enum: [null, '', []] } }
+const isEmpty = { enum: [null, '', []] }
 
-/** The properties make `required` valid in Ajv's strict mode. */
-const hasKey = key => ({ type: 'object', required: [key], properties: { [key]: definition('isSet') } })
-const hasAnyKey = keys => ({ anyOf: keys.map(hasKey) })
+/** Editors validate and explain the keys in `patternProperties`, but do not propose them. */
+const forKeys = (keys, schema) => ({ patternProperties: { [`^(${keys.join('|')})$`]: schema } })
+
+const hasAnyKey = keys => ({ type: 'object', not: forKeys(keys, definition('isEmpty')) })
 
 /**
  * @param schemas the schemas by name, such as `agent`
@@ -41,7 +42,7 @@ export function editorSchema(schemas, kinds) {
   const { agent, ...parts } = schemas
   const $defs = {
     unchecked,
-    isSet,
+    isEmpty,
     duration: matching(agent.$defs.duration.pattern, 'a duration with a unit (ms, s, m or h), such as 10s or 1m30s'),
   }
   for (const [name, schema] of Object.entries(parts)) $defs[name] = objectSchema(schema, name, $defs)
@@ -63,8 +64,24 @@ function objectSchema(node, name, $defs) {
   return {
     ...pick(node, ['description', 'required', 'additionalProperties']),
     type: ['object', 'null'],
-    ...(properties !== undefined && { properties: mapValues(properties, inner) }),
+    ...(properties !== undefined && keysWith(mapValues(properties, inner), key => isObsolete(properties[key]))),
     ...(typeof additionalProperties === 'object' && { additionalProperties: inner(additionalProperties, 'value') }),
+  }
+}
+
+/** Keys that have no effect, that are deprecated, or that are another spelling of a key. */
+const isObsolete = node =>
+  node['x-effect'] === 'none'
+  || node['x-deprecated'] !== undefined
+  || ![undefined, 'templates', 'recursors'].includes(node['x-alias-of'])
+
+/** Lists the hidden keys as patterns, like {@link forKeys}. */
+function keysWith(schemas, isHidden) {
+  const all = Object.entries(schemas)
+  const hidden = all.filter(([key]) => isHidden(key)).map(([key, schema]) => [`^${key}$`, schema])
+  return {
+    properties: Object.fromEntries(all.filter(([key]) => !isHidden(key))),
+    ...(hidden.length > 0 && { patternProperties: Object.fromEntries(hidden) }),
   }
 }
 
@@ -93,7 +110,9 @@ function valueSchema(node, name, $defs) {
 
 const scalar = rules => ({ if: definition('unchecked'), else: rules })
 
+/** With the example, an editor inserts the braces together with the key. */
 const objectOrListOfOne = name => ({
+  examples: [{}],
   anyOf: [definition(name), { type: 'array', minItems: 1, maxItems: 1, items: definition(name) }],
 })
 
@@ -113,11 +132,11 @@ function checkRules({ properties }, allKinds) {
   const kinds = allKinds.filter(({ variantOf }) => variantOf === undefined)
   const withOneKind = (kind, at) => {
     const excluded = {
-      if: definition('isSet'),
-      then: mustBe(`absent, because the check already has ${kind.targets[0]}`),
+      if: definition('isEmpty'),
+      else: mustBe(`absent, because the check already has ${kind.targets[0]}`),
     }
     const others = kinds.slice(at + 1).flatMap(keysOf)
-    return { if: hasAnyKey(keysOf(kind)), then: { properties: Object.fromEntries(others.map(key => [key, excluded])) } }
+    return { if: hasAnyKey(keysOf(kind)), then: forKeys(others, excluded) }
   }
   const targets = kinds.flatMap(kind => kind.targets).join(', ')
   const url = matching(

@@ -67,6 +67,21 @@ t.test('an editor completes keys and values, and explains a key', async t => {
   t.match((await editor.doHover(document, cursor, json))?.contents, ['Time between runs'])
 })
 
+t.test('an editor proposes no obsolete key, and inserts the braces of an object', async t => {
+  const proposals = async (text: string) => {
+    const { document, cursor, json } = open(text)
+    return (await editor.doComplete(document, cursor, json))?.items ?? []
+  }
+  const atTop = await proposals('{|}')
+  const labels = [...atTop, ...(await proposals('{"check": {"http": "/", |}}'))].map(({ label }) => label)
+  const obsolete = ['atlas_token', 'serviceid', 'dockercontainerid', 'scriptargs']
+  t.strictSame(
+    labels.filter(label => obsolete.includes(label)),
+    [],
+  )
+  t.equal(atTop.find(({ label }) => label === 'service')?.insertText, '"service": {$1}')
+})
+
 t.test('an editor marks common errors in plain words', async t => {
   for (const [config, expected] of [
     [withCheck({ http: '/health' }), 'Missing property "interval"'],
@@ -102,9 +117,9 @@ const examples = ['README.md', ...filesUnder('docs', /\.md$/)].flatMap(file =>
   file.startsWith(path.join('docs', 'reference', 'http')) ? [] : blocksOf(file, 'json', 'json5'),
 )
 
-t.test('the errors of a schema that was saved in a config directory explain where it belongs', async t => {
-  const [first] = validatePaths(['schemas/muster.schema.json']).diagnostics
-  t.match(first?.hint, 'move it out of the config directory')
+t.test('a schema that was saved in a config directory gets one error', async t => {
+  const hints = validatePaths(['schemas/muster.schema.json']).diagnostics.map(({ hint }) => hint)
+  t.strictSame(hints, ['move it out of the config directory'])
 })
 
 t.test('an editor marks no example and no valid fixture, and most invalid fixtures', async t => {

@@ -42,7 +42,7 @@ export function checkSchema(): JsonSchema {
     '$schema': 'https://json-schema.org/draft/2020-12/schema',
     '$id': 'check.schema.json',
     'title': 'WrittenCheck',
-    'description': 'A node or service check in a config file.',
+    'description': 'A health check of a service or of the node.',
     'x-noun': 'a check',
     'type': 'object',
     'additionalProperties': false,

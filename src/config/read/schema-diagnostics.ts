@@ -33,6 +33,7 @@ export function schemaDiagnostics(value: Readonly<Record<string, unknown>>): Sch
       return partOf(keyword === 'additionalProperties' ? [...path, String(params.additionalProperty)] : path)
     }),
   )
+  if (value.$id === 'muster.schema.json') return { findings: [savedSchema], hidden: 0, invalidParts }
   const bare = bareDeclaration(value, errors)
   if (bare !== undefined) return { findings: bare, hidden: 0, invalidParts }
   return {
@@ -40,6 +41,15 @@ export function schemaDiagnostics(value: Readonly<Record<string, unknown>>): Sch
     hidden: Math.max(errors.length - maxShown, 0),
     invalidParts,
   }
+}
+
+const savedSchema: KeyDiagnostic = {
+  path: ['$id'],
+  pointsAt: 'key',
+  severity: 'error',
+  code: 'unknown-key',
+  message: 'this file is the schema for editors, not a configuration',
+  hint: 'move it out of the config directory',
 }
 
 /** Drops the "missing key" error that follows from misspelling that key. */
@@ -159,18 +169,12 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string, parent: 
     code: 'unknown-key',
     message: `${quote(key)} is not a key of ${noun}`,
     hint:
-      savedSchemaHint(parent)
-      ?? nestedKeyHint([...path, ...key.split('.')], path.length)
+      nestedKeyHint([...path, ...key.split('.')], path.length)
       ?? spellingHint(key, node, parent)
       ?? otherBlockHint(key, path, parent[key])
-      ?? 'see the schemas folder for all keys',
+      ?? 'run "muster schema" to see all keys',
   }
 }
-
-const savedSchemaHint = ({ $id }: Fields): string | undefined =>
-  $id === 'muster.schema.json'
-    ? 'this file is the schema for editors, so move it out of the config directory'
-    : undefined
 
 /** The manual names a nested key with dots, as in `acl.enabled`, but a file cannot. */
 function nestedKeyHint(path: Path, from: number): string | undefined {
