@@ -15,10 +15,11 @@ const withoutFetchMocks = (source: string): string =>
     .filter(test => !test.includes("globalThis, 'fetch'"))
     .join('')
 
-/** Applies a renaming in the test support, and the error messages that 0.2.0 reworded. */
+/** Applies a renaming and a move in the test support, and the error messages that 0.2.0 reworded. */
 const withCurrentWords = (source: string): string =>
   source
     .replaceAll('stub.asked', 'stub.requests')
+    .replaceAll("'../clusters/", "'../system/clusters/")
     .replace('the token may not see what is there', 'the results were filtered by ACLs')
     .replace('the agent has not answered for 5 s', 'the agent has not responded for 5 s')
 
