@@ -63,12 +63,12 @@ export class FileRules {
     this.#revisionSince = now.revisions.size === 0 ? Infinity : Math.min(this.#revisionSince, now.at)
     for (const service of before.declared.services.values())
       if (!now.declared.services.has(service.id) && !givesWay(service.id, before, now))
-        this.#verifyRemoval(service, now)
+        this.#verifyRemoval(service, before, now)
     for (const check of before.declared.checks.values())
       if (!check.isInside && !now.declared.checks.has(check.id) && hasService(now, check.service))
-        this.#verifyRemoval(check, now)
+        this.#verifyRemoval(check, before, now)
     for (const item of before.declared.items)
-      if (!now.declared.items.some(({ id }) => id === item.id)) this.#verifyRemoval(item, now)
+      if (!now.declared.items.some(({ id }) => id === item.id)) this.#verifyRemoval(item, before, now)
     for (const { name, state, hash } of now.files) {
       const content = this.disk.versions.get(hash)
       if (state === 'applied' && content?.damage === undefined && !this.#mayWaitAsWhole(name, content, now))
@@ -127,7 +127,7 @@ export class FileRules {
     }
   }
 
-  #verifyRemoval(entry: (Service | Check | Item) & { readonly file: string }, now: Snapshot): void {
+  #verifyRemoval(entry: (Service | Check | Item) & { readonly file: string }, before: Snapshot, now: Snapshot): void {
     const { id, file } = entry
     const description = 'value' in entry ? describeItem(entry) : describe(entry)
     const isRetained = isSetting(entry) && this.disk.isSetupFile(file)
@@ -150,12 +150,20 @@ export class FileRules {
     if (!isFullLoad(now) && drops.every(drop => drop.loads === this.#loads && now.at < drop.at + delayOf(drop)))
       violated('removed-early', `${description} is gone ${now.at - first.at} ms after it has left ${file}`)
     const holder = drops.length === 1 && first.after === undefined ? this.#brokenWith(first) : undefined
+    if (holder !== undefined && this.#isSplitByRestart(holder, file, before, now)) return
     // An invalid file holds a setting only if it may contain settings itself.
     if (holder !== undefined && (!isSetting(entry) || holder.after?.damage === 'empty'))
       violated(
         'not-held',
         `${description} is gone, but may have moved to ${holder.file} (${holder.after?.damage ?? ''})`,
       )
+  }
+
+  /** Whether the previous process saw the damage but not the deletion. The next one cannot know when that happened. */
+  #isSplitByRestart(damage: Edit, deleted: string, before: Snapshot, now: Snapshot): boolean {
+    const sawDamage = before.files.some(({ name, diagnostics }) => name === damage.file && diagnostics.length > 0)
+    const sawDeletion = before.waiting.includes(deleted) || !before.files.some(({ name }) => name === deleted)
+    return now.start !== undefined && sawDamage && !sawDeletion
   }
 
   /** Finds a file that the same change has damaged, and that was not touched since. */
