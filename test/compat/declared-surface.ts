@@ -57,7 +57,9 @@ function configLines(): readonly string[] {
       ...(node.items === undefined ? [] : walk(node.items, `${key}[]`, root)),
     ]
   }
-  return fs.readdirSync('schemas').flatMap(file => walk(read(file), file.replace(/\..*/, ''), read(file)))
+  // The schema for editors is generated from the others, and has no keys of its own.
+  const files = fs.readdirSync('schemas').filter(file => file !== 'muster.schema.json')
+  return files.flatMap(file => walk(read(file), file.replace(/\..*/, ''), read(file)))
 }
 
 /** Every endpoint of the route table, by its path. */
