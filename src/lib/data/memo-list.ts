@@ -16,13 +16,14 @@ export function mapReusing<Item, Result>(
   previous: Mapped<Item, Result>,
   compute: (item: Item) => Result,
 ): Result[] {
-  const results = new Array<Result>(items.length)
+  // Most items keep their position, and copying the array is faster than assigning each result.
+  const results = previous.results.slice(0, items.length)
   const known = previous.items
   let next = 0
   for (let i = 0; i < items.length; i++) {
     const item = items[i] as Item
     const at = next < known.length && known[next] === item ? next : indexNear(known, item, next)
-    results[i] = at < 0 ? compute(item) : (previous.results[at] as Result)
+    if (at !== i) results[i] = at < 0 ? compute(item) : (previous.results[at] as Result)
     if (at >= 0) next = at + 1
   }
   return results
