@@ -16,6 +16,8 @@ import type { Verification } from './verification.js'
 
 /** While a deployment is incomplete, its state is polled after this share of its age, within these bounds in ms. */
 const poll = { share: 0.1, min: 50, max: 1000 }
+/** A poll visits every check. With thousands of them, the next poll waits this many times as long as the last took. */
+const restFactor = 20
 
 export interface DeploymentTrackerDeps {
   readonly agent: Agent
@@ -47,6 +49,7 @@ export class DeploymentTracker {
   #pending = allSteps
   /** What the servers have received, or are about to, without the ages. */
   #reported: unknown
+  #shortestDelay = poll.min
   #timer: Timer | undefined
   #isClosed = false
 
@@ -108,13 +111,14 @@ export class DeploymentTracker {
 
   /** A stream of reloads does not postpone the poll. */
   #restartPolling(): void {
-    const isSlow = this.#delay() > poll.min
+    const isSlow = this.#delay() > this.#shortestDelay
     this.#loadedAt = this.#changedAt = this.#deps.clock.monotonic()
     if (isSlow || this.#timer === undefined) this.#schedule()
   }
 
   #delay(): number {
-    return Math.min(Math.max(poll.min, (this.#deps.clock.monotonic() - this.#loadedAt) * poll.share), poll.max)
+    const age = this.#deps.clock.monotonic() - this.#loadedAt
+    return Math.min(Math.max(this.#shortestDelay, age * poll.share), poll.max)
   }
 
   #schedule(): void {
@@ -128,6 +132,7 @@ export class DeploymentTracker {
 
   #update(): void {
     const { problems, role, verification, clock } = this.#deps
+    const startedAt = clock.monotonic()
     this.#pending = this.#pending.filter(step => this.#isPending(step))
     const obstacles = problems.ofFiles()
     const isApplied = this.#pending.length === 0 && obstacles?.length === 0
@@ -138,6 +143,7 @@ export class DeploymentTracker {
     const reported = [report, obstacles, hasCurrentTemplates]
     if (!sameData(reported, this.#reported)) role.reportDeployment(started)
     this.#reported = reported
+    this.#shortestDelay = Math.max(poll.min, (clock.monotonic() - startedAt) * restFactor)
     const isVerified = report.checks.length === 0 && (report.external?.suspects.length ?? 0) === 0
     if (!isApplied || this.#pending.length > 0 || !isVerified || !hasCurrentTemplates) this.#schedule()
   }

@@ -47,3 +47,43 @@ t.test('a revision runs only when nothing holds it back, and the polling then en
     t.strictSame([started, clock.pending], [[{ directory: configPaths[0], running: 'aaa', onDisk: 'aaa' }], 0])
   }
 })
+
+t.test('slow polls are spaced out, and a stream of reloads does not postpone them', async t => {
+  for (const { cost, polls } of [
+    { cost: 0, polls: 40 },
+    { cost: 20, polls: 5 },
+  ]) {
+    const clock = new FakeClock()
+    let reload = ignore
+    let count = 0
+    const result = () => {
+      count++
+      clock.stall(cost)
+      return {}
+    }
+    const agent = {
+      configPaths: [],
+      revisionFiles: [],
+      lastReload: { removalsWait: [] },
+      readiness: () => ({ ready: false }),
+      onReload: (listener: typeof ignore) => (reload = listener),
+      onOverride: ignore,
+    }
+    const deps = {
+      agent,
+      role: { reportDeployment: ignore },
+      templates: { isPending: false },
+      problems: { ofFiles: () => [] },
+      verification: { result },
+      store: noPersistence().revisions,
+      clock,
+      metrics: { gauges: ignore },
+    }
+    new DeploymentTracker(deps as never).start()
+    while (clock.monotonic() < 2000) {
+      await clock.advance(10)
+      reload()
+    }
+    t.equal(count, polls, `polls in 2 s, at ${cost} ms each`)
+  }
+})
