@@ -42,7 +42,7 @@ export const declaredRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         '`*` is `key`, `query` or `node`. Returns the file and line that [declare](../../declared-data.md) each object, ordered by ID. '
         + 'The ID of a key is its name, and that of a node its name in lower case. Keys with `initial` are not listed. '
-        + '`More` is true if the list ends at the [limit](../limits.md#keys-transactions-and-sessions).',
+        + '`More` is true if the list ends at the [limit](../limits.md#declared-data).',
       parameters: {
         ...waiting,
         id: 'Return only the object with this ID.',
