@@ -120,6 +120,7 @@ export class MemoryNetwork {
           .finally(() => streams.delete(interrupted))
       },
       longPollAddresses: () => [...streams.values()],
+      reconnect: () => undefined,
       interrupt: to => {
         for (const [stream, address] of streams) if (address === to) stream.abort()
       },

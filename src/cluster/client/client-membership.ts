@@ -266,6 +266,12 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   /** Stops the heartbeats, and requests that the servers count this node as alive while its agent restarts. */
   announceRestart(plan: RestartPlan): Promise<void> {
+    const { machine, pool } = this.#options
+    // Connections from a lost address never respond, and waiting for them would use up the lease.
+    if (machine.hasMoved?.() === true) {
+      this.#heartbeats.cancel()
+      pool.reconnect()
+    }
     return this.#stopWith(memberMethods.restart, plan, restartTimeoutMs)
   }
 

@@ -149,6 +149,12 @@ export class HeartbeatSender {
     await this.#pendingBeat
   }
 
+  /** Stops heartbeats, and cancels the one in flight without waiting for it. */
+  cancel(): void {
+    this.#stopped = true
+    this.#abort.abort()
+  }
+
   /** Sends one heartbeat and schedules the next. Resolves to the error, or to undefined on success. */
   async #beat(): Promise<unknown> {
     const { pool, message, onResponse, clock, random } = this.#options
@@ -177,7 +183,7 @@ export class HeartbeatSender {
       this.#onReported(newRevisions, response.every)
     } catch (error) {
       failure = error
-      this.#handleFailure(error)
+      if (!this.#abort.signal.aborted) this.#handleFailure(error)
     }
     return failure
   }

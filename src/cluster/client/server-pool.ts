@@ -109,6 +109,11 @@ export class ServerPool {
     this.selector.checkNow()
   }
 
+  /** See {@link RpcClient.reconnect}. */
+  reconnect(): void {
+    this.#options.rpc.reconnect()
+  }
+
   /** Sets the callback for when a connection to a server fails or is given up. */
   onDisconnect(listener: () => void): void {
     this.#onDisconnect = listener

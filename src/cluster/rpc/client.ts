@@ -179,6 +179,10 @@ class PeerRpcClient implements RpcClient {
     this.#peers.interrupt(address, all)
   }
 
+  reconnect(): void {
+    this.#peers.reconnect()
+  }
+
   health(address: string): PeerHealth {
     return this.#peers.health(address)
   }

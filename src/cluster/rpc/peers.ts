@@ -26,7 +26,7 @@ export class Peers {
     const { clock, secured } = deps
     this.#deps = { ...deps, timings: () => this.timings, random: Math.random }
     secured?.identity.keyring?.onChange(change => {
-      if (change !== 'install') for (const peer of this.#peers.values()) peer.reconnect()
+      if (change !== 'install') this.reconnect()
       if (change === 'remove')
         clock.after(removedKeyGraceMs, () => {
           const reason = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
@@ -60,6 +60,11 @@ export class Peers {
   interrupt(address: string, all: boolean): void {
     const reason = new MusterError('CLUSTER_GONE', `${address} is unreachable or cut off from the other servers`)
     this.#peers.get(address)?.interrupt(reason, all)
+  }
+
+  /** See {@link Peer.reconnect}. */
+  reconnect(): void {
+    for (const peer of this.#peers.values()) peer.reconnect()
   }
 
   close(): void {

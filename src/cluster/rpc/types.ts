@@ -264,5 +264,7 @@ export interface RpcClient {
    * others, whose outcome is then unknown.
    */
   interrupt(address: string, all: boolean): void
+  /** Sends later requests over new connections. */
+  reconnect(): void
   close(): void
 }

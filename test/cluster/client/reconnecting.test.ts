@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { ClientMembership, ServerPool } from '../../../src/cluster/index.js'
 import type { RpcClient, RpcServer } from '../../../src/cluster/rpc/index.js'
 import { countMembers, lanMember } from '../../../src/cluster/member-entries.js'
+import { seconds } from '../../../src/lib/time/duration.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryNetwork } from '../../support/memory-rpc.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -13,7 +14,7 @@ const access = { from: 'anyone', requires: 'server', filtersBy: 'nothing' } as c
  * Starts a client agent with three servers that grant leases of `ttl`, among `others` more agents. `sent` counts its
  * RPCs by method.
  */
-async function connected(t: Test, ttl: number, others = 0) {
+async function connected(t: Test, ttl: number, others = 0, hasMoved = () => false) {
   const clock = new FakeClock()
   const network = new MemoryNetwork(clock)
   const servers = [1, 2, 3].map(at => serverInfo(`s${at}`, `a${at}`, { address: `10.0.0.${at}` }))
@@ -48,7 +49,7 @@ async function connected(t: Test, ttl: number, others = 0) {
     log: new RecordingLog(),
   })
   const membership = new ClientMembership({
-    machine,
+    machine: { ...machine, hasMoved },
     self: () => self,
     probeKey: 'key',
     agentRpc: { call },
@@ -122,6 +123,24 @@ t.test('a heartbeat waits for a busy server instead of being repeated', async t 
   for (const { server } of ends) server.handle('member/heartbeat', access, () => new Promise(() => heartbeats.count++))
   await countWithin(9000)
   t.strictSame([heartbeats.count, membership.connected], [1, true])
+})
+
+t.test('after a change of address, a restart is announced at once and over a new connection', async t => {
+  for (const hasMoved of [false, true]) {
+    const { clock, rpc, ends, membership, countWithin } = await connected(t, 8000, 0, () => hasMoved)
+    const events: string[] = []
+    rpc.reconnect = () => events.push('reconnect')
+    for (const { server } of ends) {
+      server.handle('member/heartbeat', access, () => new Promise(() => undefined))
+      server.handle('member/restart', access, async () => events.push('restart'))
+    }
+    while ((await countWithin(100))['member/heartbeat'] === 0);
+    const announced = membership.announceRestart({ grace: seconds(30), leaves: false })
+    await clock.advance(100)
+    t.strictSame(events, hasMoved ? ['reconnect', 'restart'] : [])
+    await Promise.all([announced, clock.advance(3000)])
+    t.equal(events.at(-1), 'restart')
+  }
 })
 
 t.test('a search for servers queries fewer members in a large cluster', async t => {

@@ -103,6 +103,7 @@ export function fakeRpcNetwork() {
     request: () => Promise.reject(new Error('no answers')),
     longPollAddresses: () => [],
     interrupt: () => undefined,
+    reconnect: () => undefined,
     timings: shortestTimings,
     health: () => new PeerHealth(new FakeClock(), () => shortestTimings),
     close: () => undefined,

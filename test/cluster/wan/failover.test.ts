@@ -34,6 +34,7 @@ async function federation(t: Test) {
     stream: (...args) => real.stream(...args),
     longPollAddresses: () => real.longPollAddresses(),
     interrupt: () => undefined,
+    reconnect: () => undefined,
     timings: real.timings,
     health: address => real.health(address),
     close: () => undefined,
