@@ -3,7 +3,7 @@ import type { Deployment } from './support/deployment.js'
 import { comparisonRow } from './support/row.js'
 import { puts } from './support/wrk.js'
 
-const starts = 5
+const starts = 10
 
 /** Measures the first two seconds of load on a server that has just started, before V8 has optimized anything. */
 export async function run(): Promise<void> {
@@ -16,8 +16,11 @@ export async function run(): Promise<void> {
     const peer: number[] = []
     for (let start = 0; start < starts; start++)
       await withSides('single', async sides => {
+        // The side that is measured second has had more time to finish its start, so the sides take turns.
+        const isPeerFirst = start % 2 === 1
+        if (sides.peer !== undefined && isPeerFirst) peer.push(rate(sides.peer))
         ours.push(rate(sides.ours))
-        if (sides.peer !== undefined) peer.push(rate(sides.peer))
+        if (sides.peer !== undefined && !isPeerFirst) peer.push(rate(sides.peer))
       })
     if (ours.length === 0) return
     comparisonRow({

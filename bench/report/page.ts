@@ -38,7 +38,7 @@ It needs Debian's \`wrk\` and \`dnsperf\`. \`npm run bench -- dns\` runs one ben
 
 Both programs get the same configuration and data, without ACLs or encryption. A cluster is three servers and a client agent. A single server is loaded with 64 connections. Writes are durable and never repeat a value.
 
-After 2 seconds of warm-up, muster, the peer and the baseline take turns for 11 rounds of 1 second. Values are medians. The ratio is the median of muster's speed or memory divided by the peer's in each round, and the range has the extremes. The rows after a start use 5 starts instead. Memory is read once, and an agent counts as idle after two minutes. A client agent chooses its server at random, and is faster if that server is the leader, so its rows vary more between runs.
+After 2 seconds of warm-up, muster, the peer and the baseline take turns for 11 rounds of 1 second. Values are medians. The ratio is the median of muster's speed or memory divided by the peer's in each round, and the range has the extremes. The rows after a start use 10 starts instead. Memory is read once, and an agent counts as idle after two minutes. A client agent chooses its server at random, and is faster if that server is the leader, so its rows vary more between runs.
 
 The rows in milliseconds have 11 rounds, after one for warm-up. Each file declares one service with a TTL check. A new file is timed from its rename into the directory until DNS answers, and Consul gets a \`consul reload\` for it. A command is timed from its start to its exit.
 
