@@ -104,6 +104,6 @@ export async function killAgents({ servers: [server] }: Cluster, fleet: Fleet): 
     timeUntil(async () => (await critical()) >= before + count, 100),
     fleet.stop(count, 'exit'),
   ])
-  const notes = 'detected by their closed connections, before their leases expire'
+  const notes = `the lease is ${memberTtl(fleet.running.size) / 1000} s; a closed connection usually shortens it to 8 s`
   row('scale', `${count} agents killed at once, until all are marked as failed`, ms(took), notes)
 }
