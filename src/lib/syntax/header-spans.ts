@@ -15,7 +15,9 @@ const betweenHeaders = new RegExp(String.raw`[\s,]+|${comment}|\}\s*,\s*\{`, 'y'
 const headerName = /["']?([\w.!$%&*+^`|~-]+)["']?\s*[:=]\s*/y
 const listPart = new RegExp(String.raw`[\s,]+|${quoted}|${comment}`, 'y')
 const string = new RegExp(quoted, 'y')
-const blockEnd = /\}(?![^\s,}\]])(?!\s*(?:,\s*)?["'[])|(?<=[\]"'\s])\}(?=\s*,)|$/g
+/** Excludes a brace that was typed in place of the first letter of a header's name. */
+const closingBrace = /\}(?!-|[\w-]{1,64}\s*[:=]\s*\[)/y
+const blockEnd = /\}(?![^\s,}\]])(?!\s*(?:,\s*)?["'[:=])|(?<=[\]"'\s])\}(?=\s*,)|$/g
 
 /** Returns the offset after the match of a sticky pattern, or `at` if there is no match. */
 function skip(source: string, pattern: RegExp, at: number): number {
@@ -58,7 +60,7 @@ export function headerSpans(source: string): readonly Span[] {
       for (const { 0: value, index } of source.slice(at, next).matchAll(/(?<=[:=]).+/g))
         spans.push([at + index, at + index + value.length])
       at = next
-      if (at === source.length || source[at] === '}') break
+      if (at === source.length || skip(source, closingBrace, at) > at) break
       const { end, secret } = readHeader(source, at, Boolean(found.groups?.plural))
       if (secret !== undefined) spans.push(secret)
       at = end
