@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import { setTimeout } from 'node:timers/promises'
-import { memberTtl } from '../../src/cluster/timings.js'
+import { memberTtl, shortestTimings } from '../../src/cluster/timings.js'
 import { maxAbsenceMs } from '../../src/model/catalog/health.js'
 import { program } from '../../test/support/agent-process.js'
 import type { Cluster } from '../../test/support/cluster.js'
@@ -104,6 +104,8 @@ export async function killAgents({ servers: [server] }: Cluster, fleet: Fleet): 
     timeUntil(async () => (await critical()) >= before + count, 100),
     fleet.stop(count, 'exit'),
   ])
-  const notes = `the lease is ${memberTtl(fleet.running.size) / 1000} s; a closed connection usually shortens it to 8 s`
+  const notes =
+    `the lease is ${memberTtl(fleet.running.size) / 1000} s; `
+    + `a closed connection usually shortens it to ${shortestTimings.leaseMs / 1000} s`
   row('scale', `${count} agents killed at once, until all are marked as failed`, ms(took), notes)
 }
