@@ -2,7 +2,7 @@
  * muster's version, as reported by `muster version`, `muster members` and `/v1/agent/self` (`MusterVersion`). A test
  * checks that it matches package.json.
  */
-export const version = '0.7.0'
+export const version = '0.8.0'
 
 /** The oldest Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'

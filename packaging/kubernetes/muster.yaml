@@ -117,7 +117,7 @@ spec:
       initContainers:
         # The secret of a declared token must be readable only by its owner, and root owns the files of a secret.
         - name: copy-token
-          image: muster:0.7.0
+          image: muster:0.8.0
           command: [sh, -c, 'busybox install -m 600 /etc/muster/*.token /run/muster']
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts:
@@ -125,7 +125,7 @@ spec:
             - { name: token, mountPath: /run/muster }
       containers:
         - name: muster
-          image: muster:0.7.0
+          image: muster:0.8.0
           args:
             - agent
             - -server
@@ -210,7 +210,7 @@ spec:
       initContainers:
         # The kubelet creates the directory with root as its owner.
         - name: own-data
-          image: muster:0.7.0
+          image: muster:0.8.0
           command: [busybox, chown, '990:990', /var/lib/muster]
           securityContext:
             runAsNonRoot: false
@@ -220,7 +220,7 @@ spec:
           volumeMounts: [{ name: data, mountPath: /var/lib/muster }]
       containers:
         - name: muster
-          image: muster:0.7.0
+          image: muster:0.8.0
           args:
             - agent
             - -node=$(NAME)

@@ -9,6 +9,7 @@ export const releases = [
   { version: '0.4.0', format: 2, commit: 'c6a2e0ca', hasAcls: true },
   { version: '0.5.0', format: 2, commit: '3ee2da40', hasAcls: true },
   { version: '0.6.0', format: 2, commit: 'f2291616', hasAcls: true },
+  { version: '0.7.0', format: 2, commit: '4111eed8', hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]

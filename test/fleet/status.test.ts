@@ -55,7 +55,7 @@ t.test('the status always notes that an agent has more problems than it lists', 
 
 t.test('the example in the manual is the output for such a fleet', async t => {
   const { catalog, clock, responses, join, report, instance, status } = await newFleet(t)
-  const build = '0.7.0'
+  const build = '0.8.0'
   for (const server of ['s1', 's2', 's3']) await join(server, build)
   await catalog.execute(membersFailed([idOf('s2')], hours(1), clock.now() - 240_000))
   responses.delete(idOf('s2'))

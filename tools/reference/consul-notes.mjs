@@ -46,7 +46,7 @@ export const ownEndpoints = [
 /** Endpoints that differ from Consul. All others behave the same. */
 export const endpointNotes = {
   '/v1/agent/self':
-    "has no gossip statistics; `Version` follows `consul_version`, since clients use it for feature detection, and muster's version is in `MusterVersion` and, under 1.21, in `Revision`; `BuildDate` is a placeholder; a member's `build` tag contains both, as in `1.10.0:0.7.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
+    "has no gossip statistics; `Version` follows `consul_version`, since clients use it for feature detection, and muster's version is in `MusterVersion` and, under 1.21, in `Revision`; `BuildDate` is a placeholder; a member's `build` tag contains both, as in `1.10.0:0.8.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
   '/v1/agent/members':
     'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](failure-handling.md#failure-detection)',
   '/v1/agent/version': "`SHA` is muster's version, and `BuildDate` is a placeholder",
