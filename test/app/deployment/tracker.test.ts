@@ -87,3 +87,46 @@ t.test('slow polls are spaced out, and a stream of reloads does not postpone the
     t.equal(count, polls, `polls in 2 s, at ${cost} ms each`)
   }
 })
+
+t.test('a suspect check that succeeds holds the deployment back until its result is synced', async t => {
+  const clock = new FakeClock()
+  let unsyncedSince: number | undefined
+  let hasCleared = false
+  const result = () => {
+    const current = { hasCleared }
+    hasCleared = false
+    return current
+  }
+  const tracker = new DeploymentTracker({
+    agent: {
+      configPaths: [],
+      revisionFiles: [],
+      lastReload: { removalsWait: [] },
+      readiness: () => ({ ready: true }),
+      get syncLagMs() {
+        return clock.monotonic() - (unsyncedSince ?? clock.monotonic())
+      },
+      onReload: ignore,
+      onOverride: ignore,
+    },
+    role: { reportDeployment: ignore },
+    templates: { isPending: false },
+    problems: { ofFiles: () => [] },
+    verification: { filesApplied: ignore, result },
+    store: noPersistence().revisions,
+    clock,
+    metrics: { gauges: ignore },
+  } as never)
+  tracker.start()
+  await clock.advance(5000)
+  t.strictSame(tracker.report().pending, [])
+  unsyncedSince = clock.monotonic()
+  hasCleared = true
+  await clock.advance(10)
+  t.strictSame(tracker.report().pending, ['sync'], 'the result is not synced')
+  await clock.advance(5000)
+  t.strictSame(tracker.report().pending, ['sync'], 'although the load is older than the unsynced change')
+  unsyncedSince = clock.monotonic()
+  await clock.advance(1000)
+  t.strictSame(tracker.report().pending, [], 'a later change does not count')
+})

@@ -26,6 +26,11 @@ const cases: readonly (readonly [title: string, fleet: Fleet, stages: string, wa
   ['the canaries of different changes share a stage', { a: '~x', b: '~y', c: '~x ~y', d: '~z' }, 'a b d | c'],
   ['a canary waits for the canaries of its other changes', { a: '~x', b: '~x ~y', c: '~y', d: '~x' }, 'a | b | c d'],
   ['all hosts gain a service before any loses it', { a: '-db', b: '-db', c: '+db', d: '+db' }, 'c | d | a b'],
+  [
+    'a host that loses a service waits for the latest stage that gains it',
+    { a: '+db ~x', b: '~x ~y', c: '+db ~y', d: '+db', e: '-db ~z', f: '~z' },
+    'a | b d | c | e | f',
+  ],
   ['a removal does not test an edit', { a: '-web', b: '~web', c: '~web' }, 'a | b | c'],
   ['declared data alone precedes the unchanged hosts', { a: '', s: 'data', t: 'data' }, 's t | a'],
   ['declared data follows the canaries', { a: 'data ~x', b: 'data ~x', c: '~x', d: '~x' }, 'c | a b d'],
