@@ -8,6 +8,7 @@ import { AgentAliasSource } from './checks/alias-source.js'
 import type { WatchNode } from './checks/watch-node.js'
 import type { ReloadReport } from './api.js'
 import { nodeData } from './sync/catalog-data.js'
+import { CheckChanges } from './checks/check-changes.js'
 import { CheckHistory } from './checks/check-history.js'
 import { CheckStates } from './checks/check-states.js'
 import { Recovery } from './checks/recovery.js'
@@ -28,7 +29,7 @@ import { AutoReload } from './sources/files/auto-reload.js'
 import type { ServiceSource } from './sources/source.js'
 import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
-import { TagChecks } from './checks/tag-checks.js'
+import { TagChecks, type CreateRunner } from './checks/tag-checks.js'
 
 export interface AgentDependencies {
   readonly settings: Settings
@@ -76,6 +77,7 @@ export interface AgentComponents {
   readonly tagChecks: TagChecks
   readonly states: CheckStates
   readonly history: CheckHistory
+  readonly checkChanges: CheckChanges
   readonly firstFailures: FirstFailureLog
   readonly recovery: Recovery
   readonly registrations: Registrations
@@ -104,6 +106,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   logStatusChanges(local, deps.log.child('checks'))
   const firstFailures = new FirstFailureLog(local, deps.log.child('checks'), clock)
   const history = new CheckHistory(local, () => clock.now())
+  const checkChanges = new CheckChanges(local)
   const restored = persistence.restore()
   const health = new HealthState(local, service => reconciling.sync.publishedStatus(service))
   const tokens = new EntryTokens(local, deps.tokens)
@@ -116,12 +119,13 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     tokenOf,
     clock,
   })
-  const createRunner = (report: CheckReports['report']): CheckRunner =>
+  const createRunner: CreateRunner = (report, onRun) =>
     deps.createRunner({
       clock,
       random: deps.random,
       aliases,
       concurrency: checkConcurrency,
+      onRun,
       isLeaving: id => reloader.load.leavingChecks.has(id),
       secrets: deps.initial.load.secrets,
       reports: {
@@ -133,23 +137,51 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
         },
       },
     })
-  const runner = createRunner((id, status, output) => {
+  const { runner, tagChecks } = createRunners(deps, { local, checkChanges }, createRunner, (id, status, output) => {
     firstFailures.record(id, status, reloader.settings.discardCheckOutput ? '' : output)
     local.setStatus(id, status, output)
     health.release(id)
   })
+  const states = createCheckStates(deps, { local, runner, restored })
+  const reconciling = createReconciling(deps, { local, health, runner, states, restored, checkChanges }, events)
+  const { reloader, registrations } = reconciling
+  registerGauges(deps, local)
+  return {
+    local,
+    health,
+    restored,
+    aliases,
+    runner,
+    tagChecks,
+    states,
+    history,
+    checkChanges,
+    firstFailures,
+    ...reconciling,
+  }
+}
+
+/** Creates the runner of the checks that decide about health, and the one of `tags_from_checks`. */
+function createRunners(
+  { settings, bootId, log }: AgentDependencies,
+  { local, checkChanges }: Pick<AgentComponents, 'local' | 'checkChanges'>,
+  createRunner: CreateRunner,
+  report: CheckReports['report'],
+): Pick<AgentComponents, 'runner' | 'tagChecks'> {
+  const runner = createRunner(report, id => {
+    checkChanges.addCheck(id)
+  })
   const tagChecks = new TagChecks({
     local,
     createRunner,
+    onRun: serviceId => {
+      checkChanges.addServices([serviceId])
+    },
     nodeAddress: settings.advertiseAddr,
-    bootId: deps.bootId,
-    log: deps.log.child('checks'),
+    bootId,
+    log: log.child('checks'),
   })
-  const states = createCheckStates(deps, { local, runner, restored })
-  const reconciling = createReconciling(deps, { local, health, runner, states, restored }, events)
-  const { reloader, registrations } = reconciling
-  registerGauges(deps, local)
-  return { local, health, restored, aliases, runner, tagChecks, states, history, firstFailures, ...reconciling }
+  return { runner, tagChecks }
 }
 
 /** Creates the reconciler, the components that give it its inputs, and those that report its results. */
@@ -161,7 +193,8 @@ function createReconciling(
     runner,
     states,
     restored,
-  }: Pick<AgentComponents, 'local' | 'health' | 'runner' | 'states' | 'restored'>,
+    checkChanges,
+  }: Pick<AgentComponents, 'local' | 'health' | 'runner' | 'states' | 'restored' | 'checkChanges'>,
   events: ReloadEvents,
 ) {
   const { persistence, clock } = deps
@@ -173,6 +206,9 @@ function createReconciling(
     sources: () => sources,
     onReconciled: serviceIds => {
       overrides.refresh(serviceIds)
+    },
+    onApplied: serviceIds => {
+      checkChanges.addServices(serviceIds)
     },
     secrets: deps.initial.load.secrets,
     local,

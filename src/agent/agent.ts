@@ -24,8 +24,9 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
-import { isAdvisory } from './api.js'
+import type { ChangedChecks } from './checks/check-changes.js'
 import { observeChecks, rerunChecks } from './checks/observed-checks.js'
+import { failingAdvisoryChecks, retainedChecks } from './checks/reported-checks.js'
 import type { ReapedService } from './registrations.js'
 import { assertScriptAllowed } from './sources/api/scripts.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
@@ -33,7 +34,7 @@ import type { ReloadScope } from './sources/files/reload.js'
 import type { SourceStatus } from './sources/source.js'
 import { allChecks, isSingleServer } from '../config/index.js'
 import type { Cause } from '../model/changes.js'
-import type { ObservedCheck } from '../model/observed-check.js'
+import type { CheckListing } from '../model/observed-check.js'
 
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
 const maxSyncWaitMs = 1000
@@ -115,10 +116,13 @@ export class Agent implements AgentApi {
   checkHistory(checkId: string): readonly StatusChange[] {
     return this.#components.history.of(checkId)
   }
+  get checkChanges(): AgentComponents['checkChanges'] {
+    return this.#components.checkChanges
+  }
   /** Undefined while the checks do not run, before the start and after the stop. */
-  observeChecks(): readonly ObservedCheck[] | undefined {
+  observeChecks(changes: ChangedChecks = 'all'): CheckListing | undefined {
     if (this.#phase === 'starting' || this.#phase === 'closed') return undefined
-    return observeChecks(this.#components, this.settings.dns.onlyPassing)
+    return observeChecks(this.#components, changes, this.settings.dns.onlyPassing)
   }
   rerunChecks(): void {
     rerunChecks(this.#components)
@@ -126,12 +130,11 @@ export class Agent implements AgentApi {
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
   }
-  /** Leaves out those that are critical only because they have not run yet. */
   failingAdvisoryChecks(): readonly LocalCheck[] {
-    const { local } = this.#components
-    return [...local.checks().values()].filter(
-      check => isAdvisory(check) && check.status !== 'passing' && (check.type === 'ttl' || local.hasReported(check.id)),
-    )
+    return failingAdvisoryChecks(this.#components.local)
+  }
+  retainedChecks(): readonly LocalCheck[] {
+    return retainedChecks(this.#components)
   }
   aliasFailures(): readonly AliasFailure[] {
     return this.#components.aliases.failures()
@@ -386,6 +389,8 @@ export class Agent implements AgentApi {
 
   #settingsChanged(settings: Settings): void {
     this.#components.local.discardOutput(settings.discardCheckOutput)
+    // `dns_config.only_passing` decides whether a warning is a failure.
+    this.#components.checkChanges.addAll()
     for (const listener of this.#settingsListeners) listener(settings)
     // Runs last, since the agent's tokens may have changed. The sync compares before it writes, so this costs nothing
     // when the node's data is unchanged.

@@ -31,8 +31,8 @@ import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
-import { DeploymentTracker } from './deployment/deployment-tracker.js'
-import { Verification } from './deployment/verification.js'
+import { CheckObserver } from './deployment/check-observer.js'
+import { GateRunner } from './deployment/gate-runner.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { DeclaredWatches } from './declared-watches.js'
 import { withAgentToken } from './local-api.js'
@@ -261,18 +261,18 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   )
   const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
   problems.add(() => watches.problems())
-  const deployment = new DeploymentTracker({
+  const gate = new GateRunner({
     agent,
     role,
     templates,
-    verification: new Verification({ agent, watches, externalChecks: role.externalChecks, persistence, clock }),
+    observer: new CheckObserver({ agent, watches, externalChecks: role.externalChecks }),
     problems,
-    store: persistence.revisions,
+    persistence,
     clock,
     metrics,
     log: log.child('config'),
   })
-  problems.deploymentReport = () => deployment.report()
+  problems.deploymentReport = () => gate.report()
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 
@@ -324,10 +324,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     name.close()
   })
   closers.add('agent', () => agent.close())
-  closers.add('deployment tracker', () => {
-    deployment.close()
+  closers.add('gate', () => {
+    gate.close()
   })
-  deployment.start()
+  gate.start()
   await startAgent(agent, role, log.child('agent'))
 
   // Watches and templates start last, because they use the HTTP API.

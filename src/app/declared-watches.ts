@@ -5,7 +5,7 @@ import type { Clock } from '../lib/async/clock.js'
 import { errorMessage } from '../lib/errors.js'
 import type { Problem } from '../lib/problem.js'
 import type { Logger } from '../lib/telemetry/index.js'
-import type { ObservedCheck } from '../model/observed-check.js'
+import { watchGroup, type ObservedCheck } from '../model/observed-check.js'
 
 interface DeclaredWatchesDeps {
   readonly agent: Agent
@@ -43,6 +43,7 @@ export class DeclaredWatches {
     if (!this.#isRunning) return undefined
     return this.#watches.states().map(state => ({
       key: keyOf(state),
+      group: watchGroup,
       kind: 'watch',
       id: state.plan.position,
       service: '',

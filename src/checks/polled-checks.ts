@@ -83,7 +83,7 @@ class PolledCheck implements Queued {
 
 interface PolledChecksDeps extends Pick<
   RunnerDependencies,
-  'clock' | 'random' | 'tls' | 'proxies' | 'concurrency' | 'secrets'
+  'clock' | 'random' | 'tls' | 'proxies' | 'concurrency' | 'secrets' | 'onRun'
 > {
   /** Whether the failure that a check has just had is no evidence about its target. */
   readonly ignoresFailure?: (checkId: string) => boolean
@@ -266,6 +266,7 @@ export class PolledChecks {
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
     check.runs.add(startedAt, result.status)
+    this.#deps.onRun?.(check.definition.id)
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })
   }
 

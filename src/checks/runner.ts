@@ -42,8 +42,12 @@ class Runner implements CheckRunner {
     const ignoresFailure = (checkId: string): boolean =>
       isLeavingScript(checkId) || this.#shortage.shouldIgnore(checkId)
     this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report, deps.runCheck)
-    this.#ttl = new TtlChecks(deps.clock, report, ignoresFailure)
-    this.#alias = new AliasChecks(deps.clock, deps.aliases, report)
+    const reportTtl = (definition: CheckDefinition, result: CheckResult): void => {
+      deps.onRun?.(definition.id)
+      report(definition, result)
+    }
+    this.#ttl = new TtlChecks(deps.clock, reportTtl, ignoresFailure)
+    this.#alias = new AliasChecks(deps, report)
     this.#reaper = new Reaper(deps.clock, (serviceId, checkId) => {
       deps.reports.reap(serviceId, checkId)
     })

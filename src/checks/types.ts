@@ -135,6 +135,8 @@ export interface RunnerDependencies {
   readonly concurrency: number
   /** Runs a polled check once. By default, it contacts the check's target. */
   readonly runCheck?: (options: PolledOptions, context: RunContext) => Promise<CheckResult>
+  /** Called after each run, also if it is not reported, and when a TTL expires. */
+  readonly onRun?: ((checkId: string) => void) | undefined
   /** Whether a check only waits for its removal. Its script may already be deleted, so a failure proves nothing. */
   readonly isLeaving?: (checkId: string) => boolean
   readonly log?: Logger

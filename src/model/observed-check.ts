@@ -4,6 +4,8 @@ import type { Runs } from './run-record.js'
 export interface ObservedCheck {
   /** Stays the same across restarts, and if the check is only renumbered. It contains no secret. */
   readonly key: string
+  /** The checks of a group, such as those of one service, are listed together. */
+  readonly group: string
   /** Changes with an edit, unless the key does. */
   readonly version?: string
   /** `polled` includes aliases. No commit declares a check of the kind `container`. */
@@ -18,3 +20,22 @@ export interface ObservedCheck {
   readonly isCritical: boolean
   readonly isInMaintenance: boolean
 }
+
+/** Some checks in their current state. */
+export interface CheckListing {
+  readonly checks: readonly ObservedCheck[]
+  /** The groups that `checks` lists completely. */
+  readonly groups: readonly string[] | 'all'
+}
+
+/** The checks that may have changed since the previous observation. */
+export interface Observation {
+  readonly checks: readonly ObservedCheck[]
+  /** The keys of the checks that no longer exist. `others` stands for all that are not in `checks`. */
+  readonly removed: readonly string[] | 'others'
+}
+
+/** The group of the checks of a local service, or of the node for ''. */
+export const serviceGroup = (serviceId: string): string => `service ${serviceId}`
+export const watchGroup = 'watches'
+export const externalGroup = 'external nodes'

@@ -51,7 +51,7 @@ for (const [code, status] of [
     await write('services.json', { service: { ...web, check: slow } })
     t.strictSame(published(), { web: ['old passing'] }, 'the check that it replaces remains until then')
     t.strictSame([...agent.checks().keys()], ['new'], 'the agent lists it at once')
-    t.match(agent.observeChecks(), [{ id: 'new', runs: { latestAt: -Infinity } }])
+    t.match(agent.observeChecks()?.checks, [{ id: 'new', runs: { latestAt: -Infinity } }])
     await respond(code)
     t.strictSame(published(), { web: [`new ${status}`] })
   })

@@ -1,10 +1,11 @@
 import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
-import type { ObservedCheck } from '../../model/observed-check.js'
+import { serviceGroup, type CheckListing, type ObservedCheck } from '../../model/observed-check.js'
 import { asFailing } from '../../model/run-record.js'
-import { isAdvisory } from '../api.js'
+import { isAdvisory, type LocalCheck } from '../api.js'
 import type { LocalState } from '../local-state.js'
 import { fileKind } from '../sources/files/kind.js'
+import type { ChangedChecks } from './check-changes.js'
 import { isInMaintenance } from './maintenance.js'
 import { identityOf } from './same-check.js'
 import type { TagChecks } from './tag-checks.js'
@@ -39,32 +40,43 @@ export function rerunChecks({ local, runner, tagChecks }: RunningChecks): void {
 }
 
 /**
- * Returns the checks of files and containers that decide about traffic.
+ * Returns the checks of files and containers that decide about traffic, as far as they may have changed.
  * @param onlyPassing whether a warning removes an instance from DNS
  */
-export function observeChecks(
-  { local, runner, tagChecks }: RunningChecks,
-  onlyPassing: boolean,
-): readonly ObservedCheck[] {
-  const observed = [...tagChecks.observe()]
-  for (const check of local.checks().values()) {
-    const { id, definition, origin, type } = check
-    if (definition === undefined || !origin.source.isDeclarative || isAdvisory(check)) continue
-    const isFromFile = origin.source === fileKind
-    // These never run, so there is nothing to wait for.
-    if (!isFromFile && (type === 'ttl' || type === 'container')) continue
-    const { key, version = '', kind } = checkKeyOf(definition)
-    const isHarmfulWarning = onlyPassing && check.status === 'warning'
-    observed.push({
-      key,
-      version,
-      kind: isFromFile ? kind : 'container',
-      id,
-      service: check.serviceName,
-      runs: isHarmfulWarning ? asFailing(runner.runsOf(id)) : runner.runsOf(id),
-      isCritical: check.status === 'critical' || isHarmfulWarning,
-      isInMaintenance: isInMaintenance(local, check.serviceId),
-    })
+export function observeChecks(running: RunningChecks, changes: ChangedChecks, onlyPassing: boolean): CheckListing {
+  const { local, tagChecks } = running
+  const services = changes === 'all' ? ['', ...local.services().keys()] : [...changes.services]
+  const others = changes === 'all' ? [] : [...changes.checks].flatMap(id => local.checks().get(id) ?? [])
+  const checks: ObservedCheck[] = []
+  const add = (check: LocalCheck): void => {
+    const observed = observeCheck(running, check, onlyPassing)
+    if (observed !== undefined) checks.push(observed)
   }
-  return observed
+  for (const serviceId of services) {
+    checks.push(...tagChecks.observe(serviceId))
+    local.checksOfService(serviceId).forEach(add)
+  }
+  others.forEach(add)
+  return { checks, groups: changes === 'all' ? changes : services.map(serviceGroup) }
+}
+
+function observeCheck({ local, runner }: RunningChecks, check: LocalCheck, onlyPassing: boolean) {
+  const { id, definition, origin, type, serviceId } = check
+  if (definition === undefined || !origin.source.isDeclarative || isAdvisory(check)) return undefined
+  const isFromFile = origin.source === fileKind
+  // These never run, so there is nothing to wait for.
+  if (!isFromFile && (type === 'ttl' || type === 'container')) return undefined
+  const { key, version = '', kind } = checkKeyOf(definition)
+  const isHarmfulWarning = onlyPassing && check.status === 'warning'
+  return {
+    key,
+    group: serviceGroup(serviceId),
+    version,
+    kind: isFromFile ? kind : 'container',
+    id,
+    service: check.serviceName,
+    runs: isHarmfulWarning ? asFailing(runner.runsOf(id)) : runner.runsOf(id),
+    isCritical: check.status === 'critical' || isHarmfulWarning,
+    isInMaintenance: isInMaintenance(local, serviceId),
+  } satisfies ObservedCheck
 }

@@ -3,7 +3,7 @@ import { followService } from '../../checks/schema/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { ObservedCheck } from '../../model/observed-check.js'
+import { serviceGroup, type ObservedCheck } from '../../model/observed-check.js'
 import { asFailing, noRuns } from '../../model/run-record.js'
 import type { LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
@@ -12,9 +12,13 @@ import { isFromEarlierBoot } from './initial-states.js'
 import { isInMaintenance } from './maintenance.js'
 import { summarizeOutput } from './status-log.js'
 
+export type CreateRunner = (report: CheckReports['report'], onRun: (checkId: string) => void) => CheckRunner
+
 interface TagChecksDependencies {
   readonly local: LocalState
-  readonly createRunner: (report: CheckReports['report']) => CheckRunner
+  readonly createRunner: CreateRunner
+  /** Called after each run of a check of this service. */
+  readonly onRun: (serviceId: string) => void
   readonly nodeAddress: string
   readonly log: Logger
   readonly bootId?: string | undefined
@@ -22,6 +26,7 @@ interface TagChecksDependencies {
 
 /** IDs and tags may contain any character, so only JSON keeps the pair unambiguous. */
 const checkIdOf = (serviceId: string, tag: string): string => JSON.stringify([serviceId, tag])
+const partsOf = (checkId: string) => JSON.parse(checkId) as readonly [serviceId: string, tag: string]
 
 const checksOf = (service: ServiceDefinition, nodeAddress: string): readonly CheckDefinition[] =>
   (service.tagChecks ?? []).map(({ tag, check }) => ({
@@ -82,26 +87,25 @@ export class TagChecks {
     return states
   }
 
-  /** Returns the checks of the services in files. */
-  observe(): readonly ObservedCheck[] {
+  /** Returns the checks of a service, if a file declares it. */
+  observe(serviceId: string): readonly ObservedCheck[] {
     const { local } = this.#deps
-    return [...this.#running.keys()].flatMap(serviceId => {
-      const service = local.services().get(serviceId)
-      if (service?.origin.source !== fileKind) return []
-      return (service.definition.tagChecks ?? []).map(({ tag }): ObservedCheck => {
-        const id = checkIdOf(serviceId, tag)
-        const runs = this.#runner?.runsOf(id) ?? noRuns
-        const status = service.tagStatuses.get(tag)?.status
-        return {
-          key: `tag ${id}`,
-          kind: 'tag',
-          id: tag,
-          service: service.definition.name,
-          runs: status === 'warning' ? asFailing(runs) : runs,
-          isCritical: status !== 'passing',
-          isInMaintenance: isInMaintenance(local, serviceId),
-        }
-      })
+    const service = this.#running.has(serviceId) ? local.services().get(serviceId) : undefined
+    if (service?.origin.source !== fileKind) return []
+    return (service.definition.tagChecks ?? []).map(({ tag }): ObservedCheck => {
+      const id = checkIdOf(serviceId, tag)
+      const runs = this.#runner?.runsOf(id) ?? noRuns
+      const status = service.tagStatuses.get(tag)?.status
+      return {
+        key: `tag ${id}`,
+        group: serviceGroup(serviceId),
+        kind: 'tag',
+        id: tag,
+        service: service.definition.name,
+        runs: status === 'warning' ? asFailing(runs) : runs,
+        isCritical: status !== 'passing',
+        isInMaintenance: isInMaintenance(local, serviceId),
+      }
     })
   }
 
@@ -123,7 +127,7 @@ export class TagChecks {
     const service = this.#deps.local.registered(serviceId)
     const checks = service === undefined ? [] : checksOf(service, this.#deps.nodeAddress)
     if (checks.length === 0 && !this.#running.has(serviceId)) return
-    const runner = (this.#runner ??= this.#deps.createRunner(this.#report))
+    const runner = (this.#runner ??= this.#deps.createRunner(this.#report, this.#onRun))
     const ids = checks.map(({ id }) => id)
     for (const id of this.#running.get(serviceId) ?? []) {
       if (ids.includes(id)) continue
@@ -139,9 +143,14 @@ export class TagChecks {
     if (this.#pending.delete(id) && this.#pending.size === 0) this.#reported.resolve()
   }
 
+  readonly #onRun = (id: string): void => {
+    const [service] = partsOf(id)
+    this.#deps.onRun(service)
+  }
+
   readonly #report: CheckReports['report'] = (id, status, output) => {
     this.#stopWaitingFor(id)
-    const [service, tag] = JSON.parse(id) as readonly [string, string]
+    const [service, tag] = partsOf(id)
     const { local } = this.#deps
     const cause = { reason: `the check of the tag ${JSON.stringify(tag)} is ${status}` }
     if (!local.because(cause, () => local.setTagStatus(service, tag, status, output))) return

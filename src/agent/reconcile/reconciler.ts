@@ -20,6 +20,8 @@ export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDe
   readonly sources: () => readonly ServiceSource[]
   /** Called after each reconciliation, with the IDs of the affected services if only records have changed. */
   readonly onReconciled: (serviceIds: ReadonlySet<string> | undefined) => void
+  /** Called with the IDs of the services that have changed in any way, or that depend on a record. '' is the node. */
+  readonly onApplied: (serviceIds: Iterable<string>) => void
   readonly log: Logger
 }
 
@@ -93,6 +95,7 @@ export class Reconciler implements NodeInputs {
     else {
       for (const id of serviceIds) retainChecks(id, this.#context())
       apply(compare(this, this.#deps.local, serviceIds), this.#deps, checks)
+      this.#deps.onApplied(serviceIds)
     }
     const saved = persistRecords(records, this.#deps)
     this.#deps.onReconciled(affectsAll ? undefined : serviceIds)
@@ -159,6 +162,7 @@ export class Reconciler implements NodeInputs {
     const serviceIds = scope === 'all' ? undefined : new Set([...declared.differingFrom(previous), ...withRecords])
     const differences = compare(this, this.#deps.local, serviceIds)
     apply(differences, this.#deps, registered)
+    this.#deps.onApplied([...withRecords, ...servicesIn(differences)])
     for (const [source, declarations] of accepted) source.applied(declarations)
     return differences
   }
@@ -205,6 +209,12 @@ export class Reconciler implements NodeInputs {
     })
   }
 }
+
+const servicesIn = ({ services, checks, markers }: Differences): readonly string[] => [
+  ...services.map(({ id }) => id),
+  ...checks.flatMap(({ running, desired }) => [running, desired].flatMap(one => one?.definition?.serviceId ?? [])),
+  ...markers.map(({ serviceId }) => serviceId),
+]
 
 const holdsId = (check: CheckRecord): boolean => check.waitsUntil === undefined && check.hasLostId !== true
 

@@ -1,7 +1,7 @@
 import { checkKeyOf, maintenanceCheckId } from '../../agent/index.js'
 import type { CatalogReads } from '../../catalog/index.js'
 import type { NodeDefinition } from '../../config/index.js'
-import type { ObservedCheck } from '../../model/observed-check.js'
+import { externalGroup, type ObservedCheck } from '../../model/observed-check.js'
 import type { Runs } from '../../model/run-record.js'
 import type { LeaderChecks } from './leader-checks.js'
 
@@ -34,6 +34,7 @@ export function observeNode(
     return {
       ...identity,
       key: `node ${JSON.stringify(name.toLowerCase())} ${identity.key}`,
+      group: externalGroup,
       id: check.id,
       service: serviceNames.get(check.serviceId) ?? '',
       node: name,

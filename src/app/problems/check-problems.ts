@@ -1,5 +1,6 @@
 import { summarizeOutput, type Agent, type LocalCheck } from '../../agent/index.js'
 import type { CheckRunner } from '../../checks/index.js'
+import { affectsFiles } from '../../fleet/index.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
@@ -9,8 +10,8 @@ import type { ProblemSource } from './problem-list.js'
 /** Names no check, so that every caller may see it. */
 export const lateCheckProblems =
   (runners: readonly Pick<CheckRunner, 'delays'>[], node: string): ProblemSource =>
-  () => {
-    const delays = runners.flatMap(runner => runner.delays())
+  (_, scope) => {
+    const delays = scope === 'files' ? [] : runners.flatMap(runner => runner.delays())
     if (delays.length === 0) return []
     const seconds = Math.round(delays.reduce((a, b) => Math.max(a, b)) / 1000)
     return [
@@ -34,7 +35,8 @@ interface CheckProblem extends Pick<Problem, 'cause' | 'remedy' | 'since'> {
 /** Lists problems of single checks to the callers that may read those checks. */
 const problemsOfChecks =
   (code: ProblemCode, node: string, list: () => readonly CheckProblem[]): ProblemSource =>
-  ({ authorizer }) => {
+  ({ authorizer }, scope) => {
+    if (scope === 'files' && !affectsFiles(code, undefined)) return []
     const permissionFor = ({ serviceId, serviceName }: LocalCheck) =>
       serviceId === ''
         ? ({ resource: 'node', name: node } as const)
@@ -84,11 +86,9 @@ export const aliasProblems = (agent: Pick<Agent, 'checks' | 'aliasFailures' | 's
   )
 
 /** The checks that run only because their services would otherwise count as healthy. */
-export const retainedCheckProblems = (agent: Pick<Agent, 'checks' | 'settings'>): ProblemSource =>
+export const retainedCheckProblems = (agent: Pick<Agent, 'retainedChecks' | 'settings'>): ProblemSource =>
   problemsOfChecks('check-retained', agent.settings.nodeName, () =>
-    [...agent.checks().values()]
-      .filter(({ origin }) => (origin.inheritedFrom ?? origin.originalId) !== undefined)
-      .map(check => ({ check, ...whyRetained(check) })),
+    agent.retainedChecks().map(check => ({ check, ...whyRetained(check) })),
   )
 
 function whyRetained({ id, serviceId, origin }: LocalCheck): Pick<Problem, 'cause' | 'remedy'> {

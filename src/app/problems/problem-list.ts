@@ -9,8 +9,9 @@ import type { Clock } from '../../lib/async/clock.js'
 /**
  * Returns the current problems of one component that the caller may see. Computes them from state, so that none
  * outlives its cause.
+ * @param scope with `files`, a source that is expensive may leave out the problems that do not affect the files
  */
-export type ProblemSource = (caller: Caller) => readonly Problem[]
+export type ProblemSource = (caller: Caller, scope?: 'files') => readonly Problem[]
 
 /** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
@@ -42,9 +43,9 @@ export class ProblemList {
     })
   }
 
-  #unmasked(caller: Caller): readonly Problem[] {
+  #unmasked(caller: Caller, scope?: 'files'): readonly Problem[] {
     const rank = ({ code }: Problem): number => Number(problemSeverities[code] !== 'error')
-    return this.#sources.flatMap(source => source(caller)).sort((a, b) => rank(a) - rank(b))
+    return this.#sources.flatMap(source => source(caller, scope)).sort((a, b) => rank(a) - rank(b))
   }
 
   /** The summaries for the servers. Undefined if a source fails, which must not stop the heartbeats. */
@@ -62,7 +63,7 @@ export class ProblemList {
   /** Identifies the problems with which the agent does not run what its files say. Undefined if a source fails. */
   ofFiles(): readonly string[] | undefined {
     try {
-      return this.#unmasked(unrestrictedCaller).flatMap(({ code, kind, subject }) =>
+      return this.#unmasked(unrestrictedCaller, 'files').flatMap(({ code, kind, subject }) =>
         affectsFiles(code, kind) ? `${code} ${subject}` : [],
       )
     } catch {

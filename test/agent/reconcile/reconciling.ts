@@ -47,7 +47,7 @@ export function startReconciler(definitions: Definitions, options: Options = {})
   }
   const health = new HealthState(local, () => 'critical')
   const deps = { local, health, runner, states, persistence, clock, secrets, log }
-  const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing })
+  const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing, onApplied: nothing })
   reconciler.reconcileFiles(declarationsOf(definitions))
   states.discardPersisted()
   return {

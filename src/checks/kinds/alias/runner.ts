@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { CheckDefinition } from '../../schema/index.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
 import { RunRecord, type Runs } from '../../../model/run-record.js'
-import type { AliasSource, AliasState, AliasTarget, CheckResult } from '../../types.js'
+import type { AliasSource, AliasState, AliasTarget, CheckResult, RunnerDependencies } from '../../types.js'
 import { redefine } from '../../redefine.js'
 
 /** Aliases are evaluated at this interval even without a reported change. */
@@ -22,15 +22,20 @@ interface Alias {
 export class AliasChecks {
   readonly #clock: Clock
   readonly #source: AliasSource
+  readonly #onRun: RunnerDependencies['onRun']
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #checks = new Map<string, Alias>()
   #subscription: { close(): void } | undefined
   #pendingRound: Timer | undefined
   #sweep: Timer | undefined
 
-  constructor(clock: Clock, source: AliasSource, report: (definition: CheckDefinition, result: CheckResult) => void) {
+  constructor(
+    { clock, aliases, onRun }: Pick<RunnerDependencies, 'clock' | 'aliases' | 'onRun'>,
+    report: (definition: CheckDefinition, result: CheckResult) => void,
+  ) {
     this.#clock = clock
-    this.#source = source
+    this.#source = aliases
+    this.#onRun = onRun
     this.#report = report
   }
 
@@ -90,6 +95,7 @@ export class AliasChecks {
       if (state === 'unknown') continue
       const result = aliasResult(id, check.target, state, check.definition.outputMaxSize)
       check.runs.add(this.#clock.monotonic(), result.status)
+      this.#onRun?.(id)
       if (check.last?.status === result.status && check.last.output === result.output) continue
       check.last = result
       this.#report(check.definition, result)

@@ -1,6 +1,6 @@
-import { maxDeploymentEntries, type Finding, type Findings, type FindingState } from '../../fleet/index.js'
 import type { ObservedCheck } from '../../model/observed-check.js'
-import type { Suspicion } from './suspects.js'
+import { maxDeploymentEntries, type Finding, type Findings, type FindingState } from '../deployment-report.js'
+import type { Suspicion, TrackedChecks } from './tracked-checks.js'
 
 /** What one check says about a deployment; undefined if it has nothing against it. */
 function stateOf(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
@@ -26,24 +26,22 @@ function polledState({ kind, runs }: ObservedCheck, suspicion: Suspicion | undef
 
 const unverifiedStates: readonly FindingState[] = ['maintenance', 'failed-earlier', 'unreported']
 
-/** Summarizes the states of checks for a report. */
-export function findingsOf(
-  checks: readonly ObservedCheck[],
-  suspicionOf: (key: string) => Suspicion | undefined,
-): Findings {
+/** Summarizes the states of either the agent's own checks or those of the declared nodes. */
+export function findingsOf(checks: TrackedChecks, scope: 'own' | 'external'): Findings {
   const distinct = new Map<string, Finding>()
   const counts = new Map<FindingState, number>()
-  for (const check of checks) {
-    const state = stateOf(check, suspicionOf(check.key))
+  for (const { check, suspicion } of checks.flagged.values()) {
+    if (check === undefined || (check.node !== undefined) !== (scope === 'external')) continue
+    const state = stateOf(check, suspicion)
     if (state === undefined) continue
     const count = counts.get(state) ?? 0
     // One more than fits is enough to know that the list is cut.
     if (count > maxDeploymentEntries) continue
     const { id, service, node = '' } = check
     const kind = check.kind === 'tag' || check.kind === 'watch' ? check.kind : 'check'
-    const group = [state, kind, node, service, state === 'tag-lost' ? id : ''].join('\0')
-    if (distinct.has(group)) continue
-    distinct.set(group, { state, kind, id, service, node })
+    const subject = [state, kind, node, service, state === 'tag-lost' ? id : ''].join('\0')
+    if (distinct.has(subject)) continue
+    distinct.set(subject, { state, kind, id, service, node })
     counts.set(state, count + 1)
   }
   const all = [...distinct.values()]

@@ -1,65 +1,54 @@
-import fs from 'node:fs'
-import path from 'node:path'
 import t from 'tap'
-import { noPersistence } from '../../../src/agent/index.js'
-import { findingsOf } from '../../../src/app/deployment/findings.js'
-import { Verification } from '../../../src/app/deployment/verification.js'
 import type { ObservedCheck } from '../../../src/model/observed-check.js'
-import { noRuns, RunRecord } from '../../../src/model/run-record.js'
-import { temporaryDirectory } from '../../support/temporary-directory.js'
-import { until } from '../../support/until.js'
+import { RunRecord } from '../../../src/model/run-record.js'
+import { checkOf, Gate } from './support.js'
 
 /** An agent with one check, which a script of words drives. Time advances with each word. */
-function machine(kind: ObservedCheck['kind'], configPaths: string[] = []) {
-  const state = { time: 0, id: 'c', version: 0, isCritical: false, isInMaintenance: false, runs: new RunRecord() }
-  const persistence = { ...noPersistence() }
-  const clock = { monotonic: () => state.time, now: () => Date.now() }
-  const observeChecks = (): ObservedCheck[] => {
-    const { id, version, runs, isCritical, isInMaintenance } = state
+function machine(kind: ObservedCheck['kind']) {
+  const state = { id: 'c', version: 0, isCritical: false, isInMaintenance: false, runs: new RunRecord() }
+  let revision = 0
+  const observe = () => {
+    const { id, version, ...fields } = state
     const isEditInKey = kind === 'polled' || kind === 'watch'
     const identity = { key: isEditInKey ? `v${version}` : id, version: kind === 'ttl' ? `v${version}` : '' }
-    return [{ ...identity, kind, id, service: 'web', runs, isCritical, isInMaintenance }]
+    gate.observe([checkOf({ ...identity, kind, id, ...fields })])
   }
-  const counts = { reruns: 0 }
-  const open = () =>
-    new Verification({
-      agent: { observeChecks, rerunChecks: () => counts.reruns++, configPaths, revisionFiles: [{}] },
-      watches: { observe: () => [], retry: () => undefined },
-      persistence,
-      clock,
-    } as never)
-  let verification: Verification | undefined
-  const current = () => (verification ??= open())
-  const run = (hasSucceeded: boolean, startedAt = state.time) => {
+  const gate = new Gate()
+  const run = (hasSucceeded: boolean, startedAt = gate.now) => {
     state.runs.add(startedAt, hasSucceeded ? 'passing' : 'critical')
     state.isCritical = !hasSucceeded
   }
   const words: Record<string, () => unknown> = {
+    'start': () => undefined,
     'pass': () => run(true),
     'fail': () => run(false),
-    'slow-pass': () => run(true, state.time - 15),
-    'warn': () => state.runs.add(state.time, 'warning'),
+    'slow-pass': () => run(true, gate.now - 15),
+    'slow-fail': () => run(false, gate.now - 15),
+    'warn': () => state.runs.add(gate.now, 'warning'),
     'expire': () => (state.isCritical = true),
     'edit': () => Object.assign(state, { version: state.version + 1, runs: new RunRecord() }),
     'renumber': () => Object.assign(state, { id: 'c:1', runs: kind === 'ttl' ? new RunRecord() : state.runs }),
-    'arrive': () => current().revisionArrived(),
-    'apply': () => current().filesApplied(),
-    'revision': () => [current().revisionArrived(), current().filesApplied()],
+    'arrive': () => [observe(), gate.load(`r${++revision}`)],
+    'apply': () => [observe(), gate.poll()],
+    'stall': () => gate.poll({ obstacles: ['an invalid file'] }),
+    'revision': () => [words.arrive?.(), words.apply?.()],
     'drain': () => (state.isInMaintenance = true),
     'undrain': () => (state.isInMaintenance = false),
-    'restart': () => [(state.runs = new RunRecord()), (verification = open())],
-    'old-release': () => (persistence.restore = () => ({ statuses: new Map([['c', {}]]) }) as never),
+    'restart': () => [(state.runs = new RunRecord()), gate.restart()],
+    'old-release': () => gate.restart({ isUpgrade: true }),
   }
   const play = (script: string): string => {
     for (const word of script.split(' ')) {
-      state.time += 10
-      words[word]?.()
-      current().result()
+      gate.now += 10
+      const action = words[word]
+      if (action === undefined) throw new Error(`unknown word ${word}`)
+      action()
+      observe()
     }
-    const { suspects = [], unverified = [] } = current().result()?.own ?? {}
+    const { suspects = [], unverified = [] } = gate.report.own ?? {}
     return [...suspects.map(one => `holds ${one.state}`), ...unverified.map(one => one.state)].join()
   }
-  return { play, counts }
+  return { play, gate }
 }
 
 const table = [
@@ -84,6 +73,8 @@ const table = [
   ['polled', 'pass edit warn revision warn', ''],
   ['polled', 'pass restart revision fail', 'holds failed'],
   ['polled', 'pass arrive fail revision fail', 'holds failed'],
+  ['polled', 'pass arrive slow-fail apply fail', 'holds failed'],
+  ['polled', 'pass arrive stall restart fail', 'holds failed'],
   ['polled', 'pass arrive pass apply', 'holds not-run'],
   ['polled', 'pass arrive pass fail apply fail', 'holds failed'],
   ['polled', 'pass fail revision', 'failed-earlier'],
@@ -130,45 +121,36 @@ t.test('the checks run again once for each revision, and after a restart only if
     'edit restart apply': 1,
   }
   for (const [script, expected] of Object.entries(reruns)) {
-    const { play, counts } = machine('polled')
+    const { play, gate } = machine('polled')
     play(script)
-    t.equal(counts.reruns, expected, script)
-  }
-})
-
-t.test('a failure between the copy of a script and of REVISION is blamed on the deployment', async t => {
-  for (const isCopiedFirst of [true, false]) {
-    const directory = temporaryDirectory(t, { scripts: { 'db.sh': '' } })
-    const tick = async () => {
-      const before = Date.now()
-      await until('the clock of the file system has advanced', () => Date.now() > before + 50)
-    }
-    const runs = new RunRecord()
-    const check = { key: 'k', kind: 'polled', id: 'c', service: '', runs }
-    await tick()
-    const verification = new Verification({
-      agent: { observeChecks: () => [check], configPaths: [directory] },
-      watches: { observe: () => [] },
-      persistence: noPersistence(),
-      clock: { monotonic: Date.now, now: Date.now },
-    } as never)
-    runs.add(Date.now(), 'passing')
-    verification.result()
-    const copy = () => fs.writeFileSync(path.join(directory, 'scripts/db.sh'), 'exit 2')
-    const fail = () => runs.add(Date.now(), 'critical')
-    for (const step of isCopiedFirst ? [copy, fail] : [fail, copy]) await tick().then(step)
-    verification.revisionArrived()
-    t.equal(verification.result()?.own?.suspects.length, Number(isCopiedFirst))
+    t.equal(gate.actionsOf('rerun-checks').length, expected, script)
   }
 })
 
 t.test('a report has one finding for each service, and a last one for all that do not fit', async t => {
-  const checks = Array.from({ length: 40 }, (_, i) => ({
-    kind: 'polled',
-    id: `c${i}`,
-    service: `s${i >> 1}`,
-    runs: noRuns,
-  }))
-  const { suspects } = findingsOf(checks as never, () => undefined)
-  t.match(suspects.slice(14), [{ id: 'c28' }, { id: /^$/, service: /^$/, state: 'not-run' }])
+  const gate = new Gate()
+  gate.observe(Array.from({ length: 40 }, (_, i) => checkOf({ key: `c${i}`, id: `c${i}`, service: `s${i >> 1}` })))
+  t.match(gate.report.own?.suspects.slice(14), [{ id: 'c28' }, { id: /^$/, service: /^$/, state: 'not-run' }])
+})
+
+t.test('a run with the same result changes nothing, and is not persisted', async t => {
+  const gate = new Gate()
+  const runs = new RunRecord()
+  const pass = () => {
+    runs.add((gate.now += 10), 'passing')
+    gate.observe([checkOf({ runs })])
+    return [gate.state.checks, gate.actionsOf('persist-check').length]
+  }
+  const [checks] = pass()
+  const [later, writes] = pass()
+  t.equal(later, checks)
+  t.equal(writes, 1)
+})
+
+t.test('the records have the format of 0.7.0', async t => {
+  const gate = new Gate()
+  gate.observe([checkOf({ key: 'ttl c', kind: 'ttl', version: 'v' })])
+  t.strictSame(Object.fromEntries(gate.records), {
+    'ttl c': String.raw`{"version":"v","ttlOwner":"[\"\",\"web\"]","reason":"added","isFailing":true,"isWarning":false}`,
+  })
 })

@@ -1,0 +1,153 @@
+import { OverlayMap } from '../../lib/data/overlay-map.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { areTemplatesCurrent } from '../deployment-report.js'
+import { encodeCheck, hasSameRecord } from './check-records.js'
+import { reportOf } from './report.js'
+import { allSteps, type GateAction, type GateEvent, type GateState, type Progress, type Revisions } from './state.js'
+import { blamed, failuresAfter, withObservation } from './suspects.js'
+
+type EventOf<Type extends GateEvent['type']> = Extract<GateEvent, { readonly type: Type }>
+
+/** A file that changed longer than this before `REVISION` is no part of that deployment. In milliseconds. */
+const maxCopyMs = 300_000
+
+/** Returns the state of the gate after an event, and the actions to run. */
+export function next(
+  before: GateState,
+  event: GateEvent,
+): { readonly state: GateState; readonly actions: readonly GateAction[] } {
+  const state = after(before, event)
+  return { state, actions: actionsOf(before, state) }
+}
+
+function after(state: GateState, event: GateEvent): GateState {
+  switch (event.type) {
+    case 'loaded':
+      return afterLoad(state, event)
+    case 'overridden':
+      return { ...state, changedAt: event.now, isSettled: false }
+    case 'observed':
+      return afterObservation(state, event)
+    case 'polled':
+      return afterPoll(state, event.progress)
+  }
+}
+
+const arrivalsIn = ({ arrived }: GateState, revisions: Revisions) =>
+  [...revisions].filter(([directory, revision]) => revision !== '' && revision !== arrived.get(directory))
+
+/**
+ * A deployment writes `REVISION` last, so a script that it has broken may have failed already. If a load of these
+ * revisions needs to know when the copy started, this returns the time after which to search for changed files.
+ */
+export function copySearchStart(state: GateState, revisions: Revisions, now: number): number | undefined {
+  if (arrivalsIn(state, revisions).length === 0) return undefined
+  const earliest = Math.max(state.arrivedAt, now - maxCopyMs)
+  return failuresAfter(state.checks, earliest).length === 0 ? undefined : earliest
+}
+
+/** Whether the next observation must include the checks of external nodes. */
+export function awaitsExternalChecks({ isRerunDue, checks }: GateState): boolean {
+  if (isRerunDue) return true
+  for (const { check, suspicion } of checks.flagged.values())
+    if (suspicion !== undefined && check?.node !== undefined) return true
+  return false
+}
+
+function afterLoad(before: GateState, { now, revisions, firstChangeAt = now }: EventOf<'loaded'>): GateState {
+  const state = { ...before, loaded: revisions, pending: allSteps, changedAt: now, isSettled: false }
+  const arrivals = arrivalsIn(before, revisions)
+  if (arrivals.length === 0) return state
+  const { deployment } = before
+  const startedAt = Math.min(now, firstChangeAt, deployment.phase === 'arrived' ? deployment.startedAt : now)
+  return {
+    ...state,
+    arrived: new Map([...state.arrived, ...arrivals]),
+    arrivedAt: now,
+    deployment: { phase: 'arrived', startedAt },
+    isUpgrade: false,
+    isRerunDue: true,
+  }
+}
+
+function afterObservation(before: GateState, { readings, observation }: EventOf<'observed'>): GateState {
+  if (observation === undefined) return { ...before, readings, areChecksRunning: false }
+  const { now, syncLag } = readings
+  const context = {
+    previousAt: before.observedAt ?? -Infinity,
+    areKnown: before.isUpgrade,
+    blamesFailures: before.deployment.phase === 'arrived',
+  }
+  const { checks, hasCleared } = withObservation(before.checks, observation, context)
+  const state = { ...before, readings, checks, areChecksRunning: true, observedAt: now, isUpgrade: false }
+  if (!hasCleared) return state
+  // The next stage of a deployment may rely on an instance that has just become healthy.
+  const cleared = { ...state, verifiedAt: state.verifiedAt === undefined ? undefined : now, isSettled: false }
+  if (syncLag === 0 || state.pending.includes('sync')) return cleared
+  return { ...cleared, changedAt: now, pending: ['sync', ...state.pending] }
+}
+
+function afterPoll(before: GateState, { busy, obstacles }: Progress): GateState {
+  const { now, syncLag } = before.readings
+  // A change that the load has made is at least as old as the load. The margin is for rounding.
+  const isUnsynced = now - before.changedAt < syncLag + 1
+  const pending = before.pending.filter(step => busy[step] || (step === 'sync' && isUnsynced))
+  const isApplied = pending.length === 0 && obstacles?.length === 0
+  const waiting = { ...before, pending }
+  const state = isApplied ? withRunningRevisions(withRerun(waiting)) : withEarlyBlame(waiting)
+  const { revisionAge, templateLag, ...report } = reportOf(state)
+  const hasCurrentTemplates = areTemplatesCurrent(templateLag, revisionAge)
+  const isVerified = report.checks.length === 0 && (report.external?.suspects.length ?? 0) === 0
+  const reported = [report, obstacles, hasCurrentTemplates]
+  return {
+    ...state,
+    isSettled: isApplied && isVerified && hasCurrentTemplates && state.areChecksRunning,
+    reported: sameData(reported, state.reported) ? state.reported : reported,
+  }
+}
+
+/** The revision may never be applied, and the next one must not pass because of that. */
+function withEarlyBlame(state: GateState): GateState {
+  const { deployment, checks, readings } = state
+  if (deployment.phase !== 'arrived' || !state.areChecksRunning) return state
+  const { startedAt } = deployment
+  return { ...state, checks: blamed(checks, startedAt, readings.now), deployment: { phase: 'applying', startedAt } }
+}
+
+/** Only results from now on count for a new revision, since a template or a removal can break a check too. */
+function withRerun(state: GateState): GateState {
+  const { deployment, isRerunDue, areChecksRunning } = state
+  const { now } = state.readings
+  if (!isRerunDue || !areChecksRunning) return state
+  const checks = deployment.phase === 'none' ? state.checks : blamed(state.checks, deployment.startedAt, now)
+  return { ...state, checks, deployment: { phase: 'none' }, isRerunDue: false, verifiedAt: now }
+}
+
+/** A directory whose `REVISION` is empty or invalid retains its revision. */
+function withRunningRevisions(state: GateState): GateState {
+  const revisions = [...state.loaded].map(
+    ([directory, revision]) => [directory, revision || (state.running.get(directory) ?? '')] as const,
+  )
+  return { ...state, running: new Map(revisions.filter(([, revision]) => revision !== '')) }
+}
+
+function actionsOf(before: GateState, state: GateState): readonly GateAction[] {
+  const actions: GateAction[] = []
+  for (const key of OverlayMap.differingKeys(before.checks.all, state.checks.all)) {
+    const previous = before.checks.all.get(key)
+    const current = state.checks.all.get(key)
+    if (previous === undefined || current === undefined || !hasSameRecord(previous, current))
+      actions.push({ type: 'persist-check', key, text: current && encodeCheck(current) })
+  }
+  const revisions = OverlayMap.differingKeys(before.running, state.running).map(directory => ({
+    directory,
+    revision: state.running.get(directory),
+  }))
+  for (const one of revisions) actions.push({ type: 'persist-revision', ...one })
+  if (before.isRerunDue && !state.isRerunDue) actions.push({ type: 'rerun-checks' })
+  const started = revisions.flatMap(({ directory, revision }) =>
+    revision === undefined ? [] : { directory, running: revision, onDisk: revision },
+  )
+  if (state.reported !== before.reported) actions.push({ type: 'report', started })
+  return actions
+}
