@@ -336,6 +336,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   watches.start()
   closers.add('templates', () => templates.close())
   templates.start()
+  closers.add('last results of checks', () => {
+    gate.flush()
+  })
   closers.add('requests forwarded by agents', () => rpc.server.drain())
   return {
     agent,

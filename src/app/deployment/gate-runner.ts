@@ -84,6 +84,11 @@ export class GateRunner {
     return gate.reportOf(state)
   }
 
+  /** Records the latest results for the next process. Call it before the checks stop. */
+  flush(): void {
+    this.#observe(true)
+  }
+
   close(): void {
     this.#isOpen = false
     this.#nextPoll?.timer.cancel()

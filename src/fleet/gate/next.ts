@@ -2,14 +2,12 @@ import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { areTemplatesCurrent } from '../deployment-report.js'
 import { encodeCheck, hasSameRecord } from './check-records.js'
+import { arrivalsIn, isCopying, startsCopy } from './copy.js'
 import { reportOf } from './report.js'
-import { allSteps, type GateAction, type GateEvent, type GateState, type Progress, type Revisions } from './state.js'
-import { blamed, failuresAfter, withObservation } from './suspects.js'
+import { allSteps, type GateAction, type GateEvent, type GateState, type Progress } from './state.js'
+import { blamed, blamedFailures, withObservation } from './suspects.js'
 
 type EventOf<Type extends GateEvent['type']> = Extract<GateEvent, { readonly type: Type }>
-
-/** A file that changed longer than this before `REVISION` is no part of that deployment. In milliseconds. */
-const maxCopyMs = 300_000
 
 /** Returns the state of the gate after an event, and the actions to run. */
 export function next(
@@ -33,19 +31,6 @@ function after(state: GateState, event: GateEvent): GateState {
   }
 }
 
-const arrivalsIn = ({ arrived }: GateState, revisions: Revisions) =>
-  [...revisions].filter(([directory, revision]) => revision !== '' && revision !== arrived.get(directory))
-
-/**
- * A deployment writes `REVISION` last, so a script that it has broken may have failed already. If a load of these
- * revisions needs to know when the copy started, this returns the time after which to search for changed files.
- */
-export function copySearchStart(state: GateState, revisions: Revisions, now: number): number | undefined {
-  if (arrivalsIn(state, revisions).length === 0) return undefined
-  const earliest = Math.max(state.arrivedAt, now - maxCopyMs)
-  return failuresAfter(state.checks, earliest).length === 0 ? undefined : earliest
-}
-
 /** Whether the next observation must include the checks of external nodes. */
 export function awaitsExternalChecks({ isRerunDue, checks }: GateState): boolean {
   if (isRerunDue) return true
@@ -55,7 +40,8 @@ export function awaitsExternalChecks({ isRerunDue, checks }: GateState): boolean
 }
 
 function afterLoad(before: GateState, { now, revisions, firstChangeAt = now }: EventOf<'loaded'>): GateState {
-  const state = { ...before, loaded: revisions, pending: allSteps, changedAt: now, isSettled: false }
+  const checks = startsCopy(before, revisions) ? blamedFailures(before.checks, firstChangeAt) : before.checks
+  const state = { ...before, checks, loaded: revisions, pending: allSteps, changedAt: now, isSettled: false }
   const arrivals = arrivalsIn(before, revisions)
   if (arrivals.length === 0) return state
   const { deployment } = before
@@ -76,7 +62,7 @@ function afterObservation(before: GateState, { readings, observation }: EventOf<
   const context = {
     previousAt: before.observedAt ?? -Infinity,
     areKnown: before.isUpgrade,
-    blamesFailures: before.deployment.phase === 'arrived',
+    blamesFailures: isCopying(before) || before.deployment.phase === 'arrived',
   }
   const { checks, hasCleared } = withObservation(before.checks, observation, context)
   const state = { ...before, readings, checks, areChecksRunning: true, observedAt: now, isUpgrade: false }

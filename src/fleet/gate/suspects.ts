@@ -112,6 +112,18 @@ export function blamed(tracked: TrackedChecks, startedAt: number, now: number): 
   return withChanges(tracked, changed)
 }
 
+/** Makes the checks suspect that have started to fail or warn since a deployment started. */
+export function blamedFailures(tracked: TrackedChecks, startedAt: number): TrackedChecks {
+  const changed = new Map<string, TrackedCheck>()
+  tracked.flagged.forEach((one, key) => {
+    const { check, suspicion, failingSince, warningSince } = one
+    const since = failingSince ?? warningSince ?? -Infinity
+    if (check !== undefined && isRerun(check) && suspicion === undefined && since >= startedAt)
+      changed.set(key, { ...one, suspicion: { reason: 'passed', since } })
+  })
+  return withChanges(tracked, changed)
+}
+
 /** Returns the checks that used to pass, and have begun to fail or warn after a time. */
 export const failuresAfter = (tracked: TrackedChecks, at: number): readonly TrackedCheck[] =>
   [...tracked.flagged.values()].filter(

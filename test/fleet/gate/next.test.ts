@@ -1,5 +1,6 @@
 import t from 'tap'
 import { RunRecord } from '../../../src/model/run-record.js'
+import { EmptyArray } from '../../support/empty.js'
 import { checkOf, Gate, idle } from './support.js'
 
 t.test('a revision runs only when nothing holds it back, and the gate then settles', async t => {
@@ -46,4 +47,15 @@ t.test('a suspect check that succeeds holds the deployment back until its result
   Object.assign(gate, { now: 11_000, syncLag: 1000 })
   gate.poll()
   t.strictSame(gate.report.pending, [], 'a later change does not count')
+})
+
+t.test('a REVISION that has always been empty marks no deployment', async t => {
+  const gate = new Gate(new Map())
+  const runs = new RunRecord()
+  gate.load('')
+  for (const result of ['passing', 'critical'] as const) {
+    runs.add((gate.now += 10), result)
+    gate.observe([checkOf({ runs })])
+  }
+  t.match(gate.report.own, { suspects: EmptyArray, unverified: [{ state: 'failed-earlier' }] })
 })

@@ -19,15 +19,21 @@ export const idle = { sync: false, removal: false, declared: false, template: fa
 
 const snapshotOf = (state: gate.GateState) => structuredClone({ ...state, all: [...state.checks.all] })
 
-/** Drives the gate of an agent with one config directory, whose first revision already runs. */
+/** Drives the gate of an agent with one config directory. */
 export class Gate {
   now = 0
   syncLag = 0
   readonly records = new Map<string, string>()
-  readonly #running = new Map([['conf', 'r0']])
+  readonly #running: Map<string, string>
   readonly #actions: gate.GateAction[] = []
-  #onDisk: ReadonlyMap<string, string> = new Map(this.#running)
-  state = this.#initialState(false)
+  #onDisk: ReadonlyMap<string, string>
+  state: gate.GateState
+
+  constructor(running = new Map([['conf', 'r0']])) {
+    this.#running = running
+    this.#onDisk = new Map(running)
+    this.state = this.#initialState(false)
+  }
 
   get report() {
     return gate.reportOf(this.state)
@@ -57,10 +63,9 @@ export class Gate {
     this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
   }
 
-  /** @param revision what `REVISION` has by then */
-  restart({ isUpgrade = false, revision = this.#onDisk.get('conf') ?? '' } = {}): void {
+  restart({ isUpgrade = false } = {}): void {
     this.state = this.#initialState(isUpgrade)
-    this.load(revision)
+    this.load(this.#onDisk.get('conf') ?? '')
   }
 
   #initialState(isUpgrade: boolean): gate.GateState {

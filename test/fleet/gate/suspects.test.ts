@@ -7,6 +7,8 @@ import { checkOf, Gate } from './support.js'
 function machine(kind: ObservedCheck['kind']) {
   const state = { id: 'c', version: 0, isCritical: false, isInMaintenance: false, runs: new RunRecord() }
   let revision = 0
+  /** A file that is written again no longer shows its earlier change. */
+  let writtenAt: number[] = []
   const observe = () => {
     const { id, version, ...fields } = state
     const isEditInKey = kind === 'polled' || kind === 'watch'
@@ -28,7 +30,10 @@ function machine(kind: ObservedCheck['kind']) {
     'expire': () => (state.isCritical = true),
     'edit': () => Object.assign(state, { version: state.version + 1, runs: new RunRecord() }),
     'renumber': () => Object.assign(state, { id: 'c:1', runs: kind === 'ttl' ? new RunRecord() : state.runs }),
-    'arrive': () => [observe(), gate.load(`r${++revision}`)],
+    'arrive': () => [observe(), gate.load(`r${++revision}`, writtenAt)],
+    'return': () => [observe(), gate.load(`r${revision}`, writtenAt), words.apply?.()],
+    'empty': () => [observe(), gate.load('', writtenAt)],
+    'write': () => (writtenAt = [gate.now]),
     'apply': () => [observe(), gate.poll()],
     'stall': () => gate.poll({ obstacles: ['an invalid file'] }),
     'revision': () => [words.arrive?.(), words.apply?.()],
@@ -84,6 +89,24 @@ const table = [
   ['polled', 'pass drain edit revision', 'maintenance'],
   ['polled', 'pass drain edit revision pass', ''],
   ['polled', 'pass drain edit revision fail undrain', 'holds failed'],
+  ['polled', 'pass write fail revision fail', 'holds failed'],
+  ['polled', 'pass fail write revision fail', 'failed-earlier'],
+  ['polled', 'pass empty write fail write revision fail', 'holds failed'],
+  ['polled', 'pass write fail empty write revision fail', 'holds failed'],
+  ['polled', 'pass write warn empty write revision warn', 'holds warning'],
+  ['polled', 'pass empty slow-fail write revision fail', 'holds failed'],
+  ['polled', 'pass empty warn write revision warn', 'holds warning'],
+  ['polled', 'pass warn empty fail revision warn', ''],
+  ['polled', 'pass empty fail restart fail write revision fail', 'holds failed'],
+  ['polled', 'pass empty restart fail write revision fail', 'holds failed'],
+  ['polled', 'pass empty pass apply fail write revision fail', 'holds failed'],
+  ['polled', 'pass empty fail return fail', 'holds failed'],
+  ['polled', 'pass empty return', 'holds not-run'],
+  ['polled', 'pass empty revision pass fail', 'failed-earlier'],
+  ['polled', 'pass fail empty write revision fail', 'failed-earlier'],
+  ['polled', 'pass fail empty restart fail revision fail', 'failed-earlier'],
+  ['polled', 'pass fail empty pass fail revision fail', 'holds failed'],
+  ['polled', 'pass write pass fail empty revision fail', 'failed-earlier'],
   ['polled', 'old-release fail revision fail', 'failed-earlier'],
   ['container', 'start', 'holds not-run'],
   ['container', 'start fail revision', 'failed-earlier'],
@@ -98,6 +121,7 @@ const table = [
   ['ttl', 'pass renumber revision restart edit revision', 'holds awaits-report'],
   ['ttl', 'pass renumber revision pass', ''],
   ['tag', 'start fail revision fail', ''],
+  ['tag', 'pass empty fail write revision fail', 'holds tag-lost'],
   ['tag', 'pass fail edit revision fail', ''],
   ['tag', 'pass edit revision', 'holds not-run'],
   ['tag', 'pass edit revision fail', 'holds tag-lost'],
