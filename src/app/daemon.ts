@@ -265,7 +265,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     agent,
     role,
     templates,
-    observer: new CheckObserver({ agent, watches, externalChecks: role.externalChecks }),
+    observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
     problems,
     persistence,
     clock,

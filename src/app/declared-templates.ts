@@ -2,6 +2,7 @@ import type { Agent, Readiness } from '../agent/index.js'
 import type { ClusterChange } from '../cluster/index.js'
 import { Templates, type RecordStore } from '../consumers/template/index.js'
 import { listsInstances } from '../model/consumers/templates.js'
+import { templateGroup, type ObservedCheck } from '../model/observed-check.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'
@@ -76,6 +77,21 @@ export class DeclaredTemplates {
 
   statuses(): ReturnType<Templates['statuses']> {
     return this.#templates?.statuses() ?? []
+  }
+
+  /** Undefined after the stop. */
+  observe(): readonly ObservedCheck[] | undefined {
+    if (this.#isClosed) return undefined
+    return this.statuses().map(({ destination, origin, remoteRuns }) => ({
+      key: `template ${destination}`,
+      group: templateGroup,
+      kind: 'template',
+      id: origin,
+      service: '',
+      runs: remoteRuns,
+      isCritical: false,
+      isInMaintenance: false,
+    }))
   }
 
   async plan(declared: ReadonlyMap<string, DeclaredTemplate>): ReturnType<Templates['plan']> {

@@ -8,7 +8,7 @@ import type { AgentsStatus, FleetProblem } from '../model/fleet-status.js'
 import { AgentGroups } from './agent-groups.js'
 import { DeploymentComparison } from './deployment.js'
 import { absentSince, canSeeAgent, type FleetFacts } from './facts.js'
-import { affectsFiles, problemText } from './problem-texts.js'
+import { affectsFiles, mayBeEarlierFailure, problemText } from './problem-texts.js'
 import type { HeldReport } from './report-table.js'
 import type { Selection, StatusQuery } from './selection.js'
 
@@ -63,9 +63,10 @@ export async function agentsStatus(
     const absence = whyUnusable(member, authorizer)
     // A server that has lost its etcd counts as failed, but its own response is current.
     const isCurrent = absence === undefined || (facts.responses.has(id) && authorizer.allows('agent', 'read', name))
-    const visible = held !== undefined && isCurrent ? visibleProblems(held, authorizer) : []
+    const reported = held !== undefined && isCurrent ? visibleProblems(held, authorizer) : []
+    const visible = deployment.withoutEarlierFailures(name, reported)
     // An age from before 1970 is how 0.5.0 reports a datacenter that it has never reached.
-    for (const { age, ...fields } of visible) problems.add(fields, name, age > facts.now ? undefined : facts.now - age)
+    for (const { age, fields } of visible) problems.add(fields, name, age > facts.now ? undefined : facts.now - age)
     const reason = absence ?? (held && whyIncomplete(held, query, authorizer.allows('node', 'read', name)))
     if (reason !== undefined || held === undefined) {
       const Code = reason ?? whyMissing(facts, member)
@@ -73,7 +74,7 @@ export async function agentsStatus(
       continue
     }
     counts.Reporting++
-    const fileProblem = visible.find(({ AffectsFiles }) => AffectsFiles)
+    const fileProblem = visible.find(({ fields }) => fields.AffectsFiles)?.fields
     if (fileProblem !== undefined) counts.Differing++
     if (held.report.deployment !== undefined)
       deployment.add(name, held.report.deployment, held.age, fileProblem?.Message)
@@ -133,22 +134,25 @@ function visibleProblems({ age: reportAge, report }: HeldReport, authorizer: Acl
     const shown = allowsReads(authorizer, requires) ? subject : otherwise
     if (shown === undefined) return []
     const Severity = isError ? ('error' as const) : ('warning' as const)
-    return {
+    const fields = {
       Code: code,
       Severity,
       AffectsFiles: affectsFiles(code, kind),
       Message: problemText(code, shown, shown === subject ? kind : undefined),
-      age: reportAge + age,
     }
+    return { fields, age: reportAge + age, mayBeEarlier: mayBeEarlierFailure(kind) }
   })
   return report.isTruncated ? [...problems, truncation] : problems
 }
 
 /** Its age is unknown. */
 const truncation = {
-  Code: 'report-truncated',
-  Severity: 'warning',
-  AffectsFiles: false,
-  Message: 'it has more problems than a report holds',
+  fields: {
+    Code: 'report-truncated',
+    Severity: 'warning',
+    AffectsFiles: false,
+    Message: 'it has more problems than a report holds',
+  },
   age: -Infinity,
+  mayBeEarlier: false,
 } as const

@@ -35,11 +35,14 @@ export const findingStates = [
 
 export type FindingState = (typeof findingStates)[number]
 
-/** A check, a tag or a watch that has not shown that a deployment works. */
+export const findingKindOf = (kind: unknown): Finding['kind'] =>
+  kind === 'tag' || kind === 'watch' || kind === 'template' ? kind : 'check'
+
+/** A check, a tag, a watch or a template that has not shown that a deployment works. */
 export interface Finding {
   readonly state: FindingState
-  readonly kind: 'check' | 'tag' | 'watch'
-  /** The check's ID, the tag, or the position of the watch. '' in the entry for all that do not fit. */
+  readonly kind: 'check' | 'tag' | 'watch' | 'template'
+  /** The check's ID, the tag, or the position of the watch or template. '' in the entry for all that do not fit. */
   readonly id: string
   /** The name of its service, or ''. */
   readonly service: string
@@ -108,7 +111,7 @@ const readFindingList = (value: unknown, otherwise: FindingState): readonly Find
     .map(fieldsOf)
     .map(({ state, kind, id, service, node }) => ({
       state: findingStates.find(one => one === state) ?? otherwise,
-      kind: kind === 'tag' || kind === 'watch' ? kind : 'check',
+      kind: findingKindOf(kind),
       id: readText(id),
       service: readName(service),
       node: readName(node),

@@ -24,6 +24,11 @@ const oldRelease = {
   Message: 'its checks did not run again, and earlier failures count, because the agent or its server runs 0.6.0',
 }
 
+interface ReportedProblem {
+  readonly fields: Pick<AgentGroup, 'Code' | 'Message'>
+  readonly mayBeEarlier: boolean
+}
+
 /** Compares the deployment reports of the selected agents with what a query requires. */
 export class DeploymentComparison {
   readonly #facts: FleetFacts
@@ -70,6 +75,20 @@ export class DeploymentComparison {
     else this.#withFindings.add(node.toLowerCase())
     this.#revisionAge = Math.min(this.#revisionAge, age + revisionAge)
     if (templateLag !== undefined && difference === undefined) this.#templateAges.set(node, age + templateLag)
+  }
+
+  /**
+   * Returns the problems of an agent that count. If the query ignores earlier failures, it lists the others as
+   * unverified. One that the deployment has caused also has a suspect finding.
+   */
+  withoutEarlierFailures<Problem extends ReportedProblem>(
+    node: string,
+    problems: readonly Problem[],
+  ): readonly Problem[] {
+    if (this.#query.ignoresEarlierFailures !== true) return problems
+    for (const { fields, mayBeEarlier } of problems)
+      if (mayBeEarlier) this.#unverified.add({ Code: fields.Code, Message: fields.Message }, node)
+    return problems.filter(({ mayBeEarlier }) => !mayBeEarlier)
   }
 
   /** Adds what a server reports about the declared data, whether or not that server is selected. */

@@ -103,6 +103,13 @@ const wholeFileTexts: ReadonlyMap<string, string> = new Map([
 export const affectsFiles = (code: string, kind: string | undefined): boolean =>
   Object.hasOwn(fileTexts, code) || kind === 'emptied-file' || kind === 'removal-held' || kind === 'settings-retained'
 
+/**
+ * Whether a problem of the files may have a cause outside them. The agent's gate then says whether a deployment is to
+ * blame. Agents before 0.8.0 report these problems without a kind.
+ */
+export const mayBeEarlierFailure = (kind: string | undefined): boolean =>
+  kind === 'critical-service' || kind === 'other-datacenter'
+
 export function problemText(code: string, subject: string, kind = ''): string {
   const ofFile = wholeFileTexts.get(kind)
   // A diagnostic on a later line is about a file that a setting names.

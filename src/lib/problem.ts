@@ -106,7 +106,7 @@ export interface Problem {
   readonly since?: number | undefined
   /** The position in a config file, if the problem is in one. */
   readonly at?: { readonly file: string; readonly line: number } | undefined
-  /** For a problem of a config file, the kind of its cause. Unlike the cause, it is reported to the servers. */
+  /** For a problem that affects the files, the kind of its cause. Unlike the cause, it is reported to the servers. */
   readonly kind?: string
   /** Required if its source hides the problem or its subject from some callers, so that the servers can do the same. */
   readonly visibility?: () => ProblemVisibility

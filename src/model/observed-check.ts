@@ -1,6 +1,9 @@
 import type { Runs } from './run-record.js'
 
-/** Something whose results show whether a deployment works: a check, the check of a tag, or the handler of a watch. */
+/**
+ * Something whose results show whether a deployment works: a check, the check of a tag, the handler of a watch, or a
+ * template's queries of other datacenters.
+ */
 export interface ObservedCheck {
   /** Stays the same across restarts, and if the check is only renumbered. It contains no secret. */
   readonly key: string
@@ -9,8 +12,8 @@ export interface ObservedCheck {
   /** Changes with an edit, unless the key does. */
   readonly version?: string
   /** `polled` includes aliases. No commit declares a check of the kind `container`. */
-  readonly kind: 'polled' | 'ttl' | 'tag' | 'watch' | 'container'
-  /** The check's ID, the tag, or the position of the watch. */
+  readonly kind: 'polled' | 'ttl' | 'tag' | 'watch' | 'template' | 'container'
+  /** The check's ID, the tag, or the position of the watch or template. */
   readonly id: string
   /** The name of its service; '' for none. */
   readonly service: string
@@ -19,6 +22,8 @@ export interface ObservedCheck {
   readonly runs: Runs
   readonly isCritical: boolean
   readonly isInMaintenance: boolean
+  /** Set for a check that a file declares, but that a deregistration or an override has stopped. */
+  readonly isStopped?: true
 }
 
 /** Some checks in their current state. */
@@ -38,4 +43,5 @@ export interface Observation {
 /** The group of the checks of a local service, or of the node for ''. */
 export const serviceGroup = (serviceId: string): string => `service ${serviceId}`
 export const watchGroup = 'watches'
+export const templateGroup = 'templates'
 export const externalGroup = 'external nodes'

@@ -101,6 +101,27 @@ t.test('an earlier failure is ignored only on request, and only with a report of
   })
 })
 
+t.test('a problem that may be an earlier failure is only unverified, unless its agent is too old to know', async t => {
+  const { deploy, status, verdict } = await deployedFleet(t)
+  const lenient = { ignoresEarlierFailures: true }
+  for (const [code, kind] of [
+    ['template-failed', 'other-datacenter'],
+    ['service-deregistered', 'critical-service'],
+  ] as const) {
+    deploy('web-1', { revisions: [runs('new')] }, [{ code, kind }])
+    t.strictSame(
+      [await verdict({ isSettled: false }), await verdict(), await verdict(lenient)],
+      ['failing', 'failing', 'ok'],
+    )
+    t.match((await status(undefined, gate)).Problems, [{ Code: code, Severity: 'error', AffectsFiles: true }])
+    t.match((await status(undefined, { ...gate, ...lenient })).Unverified, [{ Code: code, Nodes: ['web-1'] }])
+    deploy('web-1', { revisions: [runs('new')], ...own({ kind: 'template' }) }, [{ code, kind }])
+    t.equal(await verdict(lenient), 'failing template', 'the deployment is to blame')
+    deploy('web-1', { revisions: [runs('new')] }, [{ code }])
+    t.equal(await verdict(lenient), 'failing')
+  }
+})
+
 t.test('a lost tag counts while no healthy instance has it', async t => {
   const { catalog, instance, deploy, verdict } = await deployedFleet(t)
   deploy('web-1', { revisions: [runs('new')], ...own({ state: 'tag-lost', kind: 'tag', id: 'primary' }) })

@@ -1,9 +1,12 @@
 import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
 import { serviceGroup, type CheckListing, type ObservedCheck } from '../../model/observed-check.js'
-import { asFailing } from '../../model/run-record.js'
+import { asFailing, noRuns } from '../../model/run-record.js'
 import { isAdvisory, type LocalCheck } from '../api.js'
 import type { LocalState } from '../local-state.js'
+import { ApiRecords } from '../reconcile/api-records.js'
+import { desiredState } from '../reconcile/desired-state.js'
+import type { Reconciler } from '../reconcile/reconciler.js'
 import { fileKind } from '../sources/files/kind.js'
 import type { ChangedChecks } from './check-changes.js'
 import { isInMaintenance } from './maintenance.js'
@@ -31,6 +34,7 @@ interface RunningChecks {
   readonly local: LocalState
   readonly runner: CheckRunner
   readonly tagChecks: TagChecks
+  readonly reconciler: Reconciler
 }
 
 /** Runs the checks in files again within the next seconds. */
@@ -44,8 +48,11 @@ export function rerunChecks({ local, runner, tagChecks }: RunningChecks): void {
  * @param onlyPassing whether a warning removes an instance from DNS
  */
 export function observeChecks(running: RunningChecks, changes: ChangedChecks, onlyPassing: boolean): CheckListing {
-  const { local, tagChecks } = running
-  const services = changes === 'all' ? ['', ...local.services().keys()] : [...changes.services]
+  const { local, tagChecks, reconciler } = running
+  const withRecords = new Set(changes === 'all' || changes.services.size > 0 ? reconciler.servicesWithRecords() : [])
+  const services = [
+    ...(changes === 'all' ? new Set(['', ...local.services().keys(), ...withRecords]) : changes.services),
+  ]
   const others = changes === 'all' ? [] : [...changes.checks].flatMap(id => local.checks().get(id) ?? [])
   const checks: ObservedCheck[] = []
   const add = (check: LocalCheck): void => {
@@ -53,8 +60,10 @@ export function observeChecks(running: RunningChecks, changes: ChangedChecks, on
     if (observed !== undefined) checks.push(observed)
   }
   for (const serviceId of services) {
+    const first = checks.length
     checks.push(...tagChecks.observe(serviceId))
     local.checksOfService(serviceId).forEach(add)
+    if (withRecords.has(serviceId)) checks.push(...stoppedChecks(running, serviceId, checks.slice(first)))
   }
   others.forEach(add)
   return { checks, groups: changes === 'all' ? changes : services.map(serviceGroup) }
@@ -79,4 +88,25 @@ function observeCheck({ local, runner }: RunningChecks, check: LocalCheck, onlyP
     isCritical: check.status === 'critical' || isHarmfulWarning,
     isInMaintenance: isInMaintenance(local, serviceId),
   } satisfies ObservedCheck
+}
+
+const noRecords = new ApiRecords()
+
+/** Returns the checks that the files give a service, but that do not run. They will return with a reload. */
+function stoppedChecks({ local, reconciler }: RunningChecks, serviceId: string, others: readonly ObservedCheck[]) {
+  const { files, nodeAddress } = reconciler
+  const { service, checks } = desiredState({ declared: files, records: noRecords, nodeAddress }, serviceId)
+  const runningKeys = new Set(others.map(({ key }) => key))
+  return checks
+    .filter(check => !isAdvisory(check) && !runningKeys.has(checkKeyOf(check.definition).key))
+    .map(({ definition }): ObservedCheck => ({
+      ...checkKeyOf(definition),
+      group: serviceGroup(serviceId),
+      id: definition.id,
+      service: service?.definition.name ?? '',
+      runs: noRuns,
+      isCritical: false,
+      isInMaintenance: isInMaintenance(local, serviceId),
+      isStopped: true,
+    }))
 }

@@ -1,12 +1,20 @@
 import type { Agent } from '../../agent/index.js'
 import type { Declared } from '../../config/index.js'
-import { externalGroup, watchGroup, type CheckListing, type Observation } from '../../model/observed-check.js'
+import {
+  externalGroup,
+  templateGroup,
+  watchGroup,
+  type CheckListing,
+  type Observation,
+} from '../../model/observed-check.js'
+import type { DeclaredTemplates } from '../declared-templates.js'
 import type { DeclaredWatches } from '../declared-watches.js'
 import type { ExternalChecks } from '../external-nodes/external-checks.js'
 
 export interface CheckObserverDeps {
   readonly agent: Pick<Agent, 'checkChanges' | 'observeChecks' | 'rerunChecks' | 'declared'>
   readonly watches: Pick<DeclaredWatches, 'observe' | 'retry'>
+  readonly templates: Pick<DeclaredTemplates, 'observe'>
   readonly externalChecks: Pick<ExternalChecks, 'observe' | 'rerun'> | undefined
 }
 
@@ -56,15 +64,17 @@ export class CheckObserver {
   }
 
   #list(includesExternal: boolean): CheckListing | undefined {
-    const { agent, watches, externalChecks } = this.#deps
+    const { agent, watches, templates, externalChecks } = this.#deps
     const ofWatches = watches.observe()
-    const ofAgent = ofWatches && agent.observeChecks(agent.checkChanges.current)
-    if (ofWatches === undefined || ofAgent === undefined) return undefined
+    const ofTemplates = templates.observe()
+    if (ofWatches === undefined || ofTemplates === undefined) return undefined
+    const ofAgent = agent.observeChecks(agent.checkChanges.current)
+    if (ofAgent === undefined) return undefined
     const listsExternal = includesExternal || ofAgent.groups === 'all' || agent.declared.objects !== this.#objects
     const external = listsExternal ? externalChecks?.observe(agent.declared) : undefined
-    const otherGroups = external === undefined ? [watchGroup] : [watchGroup, externalGroup]
+    const otherGroups = [watchGroup, templateGroup, ...(external === undefined ? [] : [externalGroup])]
     return {
-      checks: [...ofAgent.checks, ...ofWatches, ...(external ?? [])],
+      checks: [...ofAgent.checks, ...ofWatches, ...ofTemplates, ...(external ?? [])],
       groups: ofAgent.groups === 'all' ? 'all' : [...ofAgent.groups, ...otherGroups],
     }
   }

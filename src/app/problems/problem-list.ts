@@ -3,7 +3,13 @@ import { unrestrictedCaller } from '../../policy/index.js'
 import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
 import { maskMessage, noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
-import { affectsFiles, ProblemSummarizer, type DeploymentReport, type ProblemReport } from '../../fleet/index.js'
+import {
+  affectsFiles,
+  mayBeEarlierFailure,
+  ProblemSummarizer,
+  type DeploymentReport,
+  type ProblemReport,
+} from '../../fleet/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 
 /**
@@ -60,11 +66,11 @@ export class ProblemList {
     }
   }
 
-  /** Identifies the problems with which the agent does not run what its files say. Undefined if a source fails. */
+  /** Identifies the problems that prevent a revision from running. Undefined if a source fails. */
   ofFiles(): readonly string[] | undefined {
     try {
       return this.#unmasked(unrestrictedCaller, 'files').flatMap(({ code, kind, subject }) =>
-        affectsFiles(code, kind) ? `${code} ${subject}` : [],
+        affectsFiles(code, kind) && !mayBeEarlierFailure(kind) ? `${code} ${subject}` : [],
       )
     } catch {
       return undefined

@@ -41,6 +41,7 @@ export const reapedServiceProblems =
       .filter(({ name }) => authorizer.allows('service', 'read', name))
       .map(({ id, name, origin, checkId, since }) => ({
         code: 'service-deregistered',
+        kind: 'critical-service',
         subject: `service ${JSON.stringify(id)}`,
         cause: `it is declared at ${originText(origin)}, but deregister_critical_service_after removed it because its check ${JSON.stringify(checkId)} was critical`,
         remedy:

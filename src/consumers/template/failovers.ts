@@ -37,6 +37,7 @@ export class Failovers {
         reason: `its failover is incomplete, so ${isRetained ? 'the previous instances stay in use' : 'it has no instances'}`,
         detail: `down, or rejecting the token: ${failed.join(', ')}`,
         isTransient: false,
+        isRemote: true,
       },
     }
   }

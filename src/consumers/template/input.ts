@@ -7,6 +7,8 @@ export interface QueryFailure {
   readonly reason: string
   readonly detail: string
   readonly isTransient: boolean
+  /** Whether the cause is in another datacenter. */
+  readonly isRemote?: boolean
 }
 
 export interface TemplateQueryResult {

@@ -2,6 +2,7 @@ import type { DeclaredTemplate } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { GuardedText, TemplateStatus } from '../../model/consumers/templates.js'
+import { RunRecord } from '../../model/run-record.js'
 import { Backlog } from './backlog.js'
 import type { CommandResult } from './rounds.js'
 import { originOf } from './compile.js'
@@ -21,6 +22,7 @@ export class JobStatus {
   readonly backlog = new Backlog()
   readonly #destination: string
   readonly #deps: StatusDeps
+  readonly #remoteRuns = new RunRecord()
   #failure: RenderFailure | undefined
   #waitingFor: readonly GuardedText[] = []
   #filtered: readonly GuardedText[] = []
@@ -41,7 +43,8 @@ export class JobStatus {
   }
 
   snapshot(declared: DeclaredTemplate): TemplateStatus {
-    const hasFailed = this.#failure !== undefined || (this.#lastCommand?.failure ?? '') !== ''
+    const hasCommandFailed = (this.#lastCommand?.failure ?? '') !== ''
+    const hasFailed = this.#failure !== undefined || hasCommandFailed
     return {
       destination: this.#destination,
       source: declared.definition.source,
@@ -49,6 +52,8 @@ export class JobStatus {
       state: hasFailed ? 'failed' : this.#waitingFor.length > 0 ? 'waiting' : this.hasRendered ? 'ok' : 'loading',
       isTransient: this.#failure?.isTransient === true,
       isInvalid: this.#failure?.isInTemplate === true,
+      isFailureRemote: this.#remoteRuns.failingSince !== undefined && !hasCommandFailed,
+      remoteRuns: this.#remoteRuns,
       lastRender: this.#lastRender,
       lastWrite: this.#lastWrite,
       lastError: this.#lastError,
@@ -77,6 +82,7 @@ export class JobStatus {
     const missing = waitingFor.map(one => this.#loggable(one)).join(', ')
     if (missing !== '' && missing !== this.#waitingFor.map(one => this.#loggable(one)).join(', '))
       log.warn('template is waiting for data that does not exist', { destination, missing })
+    this.#remoteRuns.add(clock.monotonic(), isCurrent && failure?.isRemote === true ? 'critical' : 'passing')
     this.#failure = failure
     this.#waitingFor = waitingFor
     this.#filtered = filtered

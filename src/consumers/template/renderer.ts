@@ -34,6 +34,8 @@ export interface RenderFailure {
   readonly isTransient: boolean
   /** Whether the cause is the template itself, as opposed to a query, the disk or a command. */
   readonly isInTemplate?: true
+  /** Whether only queries of other datacenters fail. */
+  readonly isRemote?: boolean
 }
 
 export interface Rendering {
@@ -259,6 +261,7 @@ class Pass implements RenderContext {
     const failure = failed && {
       message: describe(failed.query, name => `cannot read ${name}: ${failed.failure.reason}`, failed.failure.detail),
       isTransient: failed.failure.isTransient,
+      isRemote: [...this.used.values()].every(one => one.failure === undefined || one.failure.isRemote === true),
     }
     const output = isComplete && typeof result === 'string' ? Buffer.from(result, 'latin1') : undefined
     return { ...read, output, failure }

@@ -87,7 +87,7 @@ export async function watchQuery(
       retryDelay: failures => retryDelay(retry, failures),
       ...(pollInterval !== undefined && { pollInterval }),
       onError: (error, failures, isRejected) => {
-        const failure = failureOf(error, failures <= retry.attempts)
+        const failure = failureOf(error, path, failures <= retry.attempts)
         rejection = isRejected ? failure : undefined
         input.update(input.result, failure)
       },
@@ -121,9 +121,14 @@ function validated(response: TemplateApiResponse, secrets: SecretMask): Template
   return response
 }
 
-function failureOf(error: unknown, hasAttempts: boolean): QueryFailure {
+function failureOf(error: unknown, path: string, hasAttempts: boolean): QueryFailure {
   // A parser's message quotes the response.
   if (error instanceof SyntaxError) return { reason: 'the response is not JSON', detail: '', isTransient: hasAttempts }
   const { status = 500, hint = '' } = error instanceof MusterError ? error : {}
-  return { reason: errorMessage(error), detail: hint, isTransient: hasAttempts && (status >= 500 || status === 429) }
+  return {
+    reason: errorMessage(error),
+    detail: hint,
+    isTransient: hasAttempts && (status >= 500 || status === 429),
+    isRemote: status >= 500 && /[?&]dc=/.test(path),
+  }
 }

@@ -1,11 +1,23 @@
 import type { ObservedCheck } from '../../model/observed-check.js'
-import { maxDeploymentEntries, type Finding, type Findings, type FindingState } from '../deployment-report.js'
+import {
+  findingKindOf,
+  maxDeploymentEntries,
+  type Finding,
+  type Findings,
+  type FindingState,
+} from '../deployment-report.js'
 import type { Suspicion, TrackedChecks } from './tracked-checks.js'
 
 /** What one check says about a deployment; undefined if it has nothing against it. */
 function stateOf(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
-  const state = check.kind === 'ttl' ? ttlState(check, suspicion) : polledState(check, suspicion)
+  const state = stateInService(check, suspicion)
   return state !== undefined && check.isInMaintenance ? 'maintenance' : state
+}
+
+function stateInService(check: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
+  // If these are not suspect, their problems are listed as unverified.
+  if (check.isStopped === true || check.kind === 'template') return suspicion && 'failed'
+  return check.kind === 'ttl' ? ttlState(check, suspicion) : polledState(check, suspicion)
 }
 
 function ttlState({ isCritical, runs }: ObservedCheck, suspicion: Suspicion | undefined): FindingState | undefined {
@@ -38,7 +50,7 @@ export function findingsOf(checks: TrackedChecks, scope: 'own' | 'external'): Fi
     // One more than fits is enough to know that the list is cut.
     if (count > maxDeploymentEntries) continue
     const { id, service, node = '' } = check
-    const kind = check.kind === 'tag' || check.kind === 'watch' ? check.kind : 'check'
+    const kind = findingKindOf(check.kind)
     const subject = [state, kind, node, service, state === 'tag-lost' ? id : ''].join('\0')
     if (distinct.has(subject)) continue
     distinct.set(subject, { state, kind, id, service, node })

@@ -24,7 +24,8 @@ export function withObservation(
   let hasCleared = false
   for (const check of observation.checks) {
     const before = changed.get(check.key) ?? tracked.all.get(check.key)
-    const defined = withRename(withDefinition(before, check, context), lostTtls)
+    if (before === undefined && check.isStopped === true) continue
+    const defined = withStop(withRename(withDefinition(before, check, context), lostTtls), check)
     const ran = withRuns(defined, check)
     hasCleared ||= defined.suspicion !== undefined && ran.suspicion === undefined
     const after = context.blamesFailures ? withNewFailureBlamed(defined, ran, check) : ran
@@ -40,17 +41,20 @@ function removedKeys({ all }: TrackedChecks, { checks, removed }: Observation): 
   return [...all.keys()].filter(key => !listed.has(key))
 }
 
-/** A new tag is not suspect, since its check fails on every instance that should not have it. */
+/**
+ * A new tag is not suspect, since its check fails on every instance that should not have it. A template is suspect only
+ * once it fails, since the revision waits for its output anyway.
+ */
 function withDefinition(before: TrackedCheck | undefined, check: ObservedCheck, context: ObservationContext) {
   const { version = '', kind, node = '', service } = check
   if (before?.version === version) return before
   const reason = before === undefined ? 'added' : (before.suspicion?.reason ?? 'edited')
-  const isSuspect = !context.areKnown && kind !== 'tag' && kind !== 'container'
+  const isSuspect = !context.areKnown && kind !== 'tag' && kind !== 'container' && kind !== 'template'
   return {
     version,
     ttlOwner: kind === 'ttl' ? JSON.stringify([node, service]) : undefined,
     suspicion: isSuspect ? { reason, since: context.previousAt } : undefined,
-    failingSince: -Infinity,
+    failingSince: kind === 'template' ? undefined : -Infinity,
     warningSince: undefined,
     check: undefined,
   } satisfies TrackedCheck
@@ -61,6 +65,12 @@ function withRename(tracked: TrackedCheck, lostTtls: ReadonlySet<string | undefi
   const isRenamed = suspicion?.reason === 'added' && ttlOwner !== undefined && lostTtls.has(ttlOwner)
   return isRenamed ? { ...tracked, suspicion: { ...suspicion, reason: 'renamed' } } : tracked
 }
+
+/** A stopped check retains its failure and the blame for it. If it had none, a failure at its return is not new. */
+const withStop = (tracked: TrackedCheck, { isStopped }: ObservedCheck): TrackedCheck =>
+  isStopped === true && tracked.failingSince === undefined
+    ? { ...tracked, suspicion: undefined, failingSince: -Infinity, warningSince: undefined }
+    : tracked
 
 function withRuns(tracked: TrackedCheck, { runs }: ObservedCheck): TrackedCheck {
   if (runs.latestAt === -Infinity) return tracked
@@ -81,14 +91,19 @@ function withNewFailureBlamed(before: TrackedCheck, after: TrackedCheck, check: 
   const hasPassed = before.failingSince === undefined && before.warningSince === undefined
   const isWorse =
     after.failingSince === undefined ? hasPassed && after.warningSince !== undefined : before.failingSince === undefined
-  if (!isWorse || !isRerun(check) || after.suspicion !== undefined) return after
+  if (!isWorse || !canBreakUnedited(check) || after.suspicion !== undefined) return after
   return { ...after, suspicion: { reason: hasPassed ? 'passed' : 'warned', since: check.runs.latestAt } }
 }
 
-/** Whether a new revision runs the check again. */
-const isRerun = ({ kind }: ObservedCheck): boolean => kind === 'polled' || kind === 'tag'
+/** Whether a commit can break the check without editing it. */
+const canBreakUnedited = ({ kind }: ObservedCheck): boolean =>
+  kind === 'polled' || kind === 'tag' || kind === 'template'
 
-const describingFields = ['kind', 'id', 'service', 'node', 'isCritical', 'isInMaintenance'] as const
+/** Whether a new revision runs the check again. */
+const isRerun = ({ kind, isStopped }: ObservedCheck): boolean =>
+  (kind === 'polled' || kind === 'tag') && isStopped !== true
+
+const describingFields = ['kind', 'id', 'service', 'node', 'isCritical', 'isInMaintenance', 'isStopped'] as const
 
 /** Whether an observation may change the finding of a check. Another run with the same result usually does not. */
 function isNews({ check: previous, suspicion }: TrackedCheck, check: ObservedCheck): boolean {
@@ -99,7 +114,7 @@ function isNews({ check: previous, suspicion }: TrackedCheck, check: ObservedChe
   return hasRun(previous) !== hasRun(check) || isFailing(previous) !== isFailing(check)
 }
 
-/** Makes the polled checks suspect that passed when a deployment started. Only runs from `now` on can clear them. */
+/** Makes the checks suspect that passed when a deployment started. Only runs from `now` on can clear them. */
 export function blamed(tracked: TrackedChecks, startedAt: number, now: number): TrackedChecks {
   const changed = new Map<string, TrackedCheck>()
   tracked.all.forEach((one, key) => {
@@ -109,7 +124,7 @@ export function blamed(tracked: TrackedChecks, startedAt: number, now: number): 
     const reason = suspicion?.reason ?? (warningSince >= startedAt ? 'passed' : 'warned')
     changed.set(key, { ...one, suspicion: { reason, since: now } })
   })
-  return withChanges(tracked, changed)
+  return withChanges(blamedFailures(tracked, startedAt), changed)
 }
 
 /** Makes the checks suspect that have started to fail or warn since a deployment started. */
@@ -118,7 +133,7 @@ export function blamedFailures(tracked: TrackedChecks, startedAt: number): Track
   tracked.flagged.forEach((one, key) => {
     const { check, suspicion, failingSince, warningSince } = one
     const since = failingSince ?? warningSince ?? -Infinity
-    if (check !== undefined && isRerun(check) && suspicion === undefined && since >= startedAt)
+    if (check !== undefined && canBreakUnedited(check) && suspicion === undefined && since >= startedAt)
       changed.set(key, { ...one, suspicion: { reason: 'passed', since } })
   })
   return withChanges(tracked, changed)

@@ -1,3 +1,5 @@
+import type { Runs } from '../run-record.js'
+
 /**
  * Data that a template has read. Without a name, it covers every resource of the kind. `unclassified` is data that
  * no ACL rule of this datacenter covers: local files, environment variables and other datacenters.
@@ -28,6 +30,10 @@ export interface TemplateStatus {
   readonly isTransient: boolean
   /** Whether the failure is an error in the template itself. */
   readonly isInvalid: boolean
+  /** Whether only queries of other datacenters fail, and the destination has all else that it should have. */
+  readonly isFailureRemote: boolean
+  /** The renders. One counts as failed only in that way. */
+  readonly remoteRuns: Runs
   /** When the destination was last found or made current. */
   readonly lastRender: number | undefined
   readonly lastWrite: number | undefined

@@ -11,6 +11,7 @@ import { mayBeRejected, sendRequest } from './requests.js'
 import { CatalogRules } from './rules/catalog.js'
 import { EntryRules } from './rules/entries.js'
 import { FileRules } from './rules/files.js'
+import { ObservationRules } from './rules/observations.js'
 import { verifyPlan, verifyReport } from './rules/reports.js'
 import { SettingRules, verifyRejectedStart } from './rules/settings.js'
 import { verifySettled } from './rules/settled.js'
@@ -70,6 +71,7 @@ class Run {
   readonly #pending: Snapshot[] = []
   readonly #errors: unknown[] = []
   #agent: Agent
+  #observations: ObservationRules | undefined
   #last: Snapshot
   /** The objects that the last snapshot was made from. Most timers change none of them. */
   #seen: readonly unknown[] = []
@@ -90,6 +92,7 @@ class Run {
   }
 
   async start(start: 'restart' | 'reboot'): Promise<void> {
+    this.#observations = new ObservationRules(this.#agent)
     this.#agent.start().catch((error: unknown) => this.#errors.push(error))
     await this.#idle()
     this.#agent.onReload(reload => this.#pending.push({ ...this.#snapshot(), reload }))
@@ -296,6 +299,7 @@ class Run {
       verifyReport(before, now)
       this.#catalog.observed(now)
     }
+    this.#observations?.verify()
     const isReady = this.#agent.readiness().ready
     this.#catalog.verify(!isReady || this.#agent.syncDenials().length > 0 || this.#agent.syncLagMs > 0)
   }

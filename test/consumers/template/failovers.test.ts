@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap'
+import type { TemplateStatus } from '../../../src/model/consumers/templates.js'
 import { instance, Rig } from './support.js'
 
 const path = '/v1/query/db/execute'
@@ -56,4 +57,30 @@ t.test('a template never retains the instances of a datacenter that has responde
   t.equal(await respond('dc1', 'c'), 'c ok')
   await rig.restart()
   t.equal(await respond('dc1', '', ['dc2']), 'failed')
+})
+
+t.test('a failure counts as remote only if nothing but another datacenter fails, and the file is current', async t => {
+  const { rig, respond } = start(t)
+  const isRemote = () => rig.templates.statuses()[0]?.isFailureRemote
+  await respond('dc2', 'a')
+  t.equal(isRemote(), false)
+  await respond('dc1', '', ['dc2'])
+  t.equal(isRemote(), true)
+  rig.api.set('/v1/kv/k', 'down', { status: 500 })
+  await rig.status('out', status => status.lastError?.message.text.includes('key "k"') === true)
+  t.equal(isRemote(), false, 'a local query fails too')
+
+  const remote = '/v1/health/service/db?dc=dc2'
+  const failure = async (): Promise<boolean | undefined> => {
+    rig.api.set(remote, 'down', { status: 500 })
+    const hasFailed = ({ lastError }: TemplateStatus) => lastError?.message.text.includes('down') === true
+    await rig.status('out', one => one.state === 'failed' && hasFailed(one))
+    return isRemote()
+  }
+  rig.api.set(remote, 'down', { status: 500 })
+  rig.declare({ out: { contents: '{{range service "db@dc2"}}{{.ID}}{{end}}' } })
+  t.equal(await failure(), false, 'there is no output')
+  rig.api.set(remote, [instance('a', 'b')])
+  await rig.status('out', ({ state }) => state === 'ok')
+  t.equal(await failure(), true)
 })

@@ -7,10 +7,12 @@ import { checkOf, Gate } from './support.js'
 function machine(kind: ObservedCheck['kind']) {
   const state = { id: 'c', version: 0, isCritical: false, isInMaintenance: false, runs: new RunRecord() }
   let revision = 0
+  let isStopped = false
   /** A file that is written again no longer shows its earlier change. */
   let writtenAt: number[] = []
   const observe = () => {
-    const { id, version, ...fields } = state
+    const { id, version, ...running } = state
+    const fields = isStopped ? { isStopped } : running
     const isEditInKey = kind === 'polled' || kind === 'watch'
     const identity = { key: isEditInKey ? `v${version}` : id, version: kind === 'ttl' ? `v${version}` : '' }
     gate.observe([checkOf({ ...identity, kind, id, ...fields })])
@@ -37,6 +39,8 @@ function machine(kind: ObservedCheck['kind']) {
     'apply': () => [observe(), gate.poll()],
     'stall': () => gate.poll({ obstacles: ['an invalid file'] }),
     'revision': () => [words.arrive?.(), words.apply?.()],
+    'deregister': () => (isStopped = true),
+    'reload': () => [(isStopped = false), (state.runs = new RunRecord())],
     'drain': () => (state.isInMaintenance = true),
     'undrain': () => (state.isInMaintenance = false),
     'restart': () => [(state.runs = new RunRecord()), gate.restart()],
@@ -107,6 +111,17 @@ const table = [
   ['polled', 'pass fail empty restart fail revision fail', 'failed-earlier'],
   ['polled', 'pass fail empty pass fail revision fail', 'holds failed'],
   ['polled', 'pass write pass fail empty revision fail', 'failed-earlier'],
+  ['polled', 'pass fail deregister reload fail revision fail', 'failed-earlier'],
+  ['polled', 'pass fail deregister restart reload fail revision fail', 'failed-earlier'],
+  ['polled', 'pass deregister empty reload fail revision fail', 'failed-earlier'],
+  ['polled', 'pass deregister reload pass revision fail', 'holds failed'],
+  ['polled', 'pass fail deregister revision', ''],
+  ['polled', 'pass revision deregister', ''],
+  ['polled', 'deregister revision', ''],
+  ['polled', 'pass revision fail deregister revision', 'holds failed'],
+  ['polled', 'pass write fail deregister revision', 'holds failed'],
+  ['polled', 'pass revision fail deregister reload fail', 'holds failed'],
+  ['polled', 'pass fail deregister reload edit fail', 'holds failed'],
   ['polled', 'old-release fail revision fail', 'failed-earlier'],
   ['container', 'start', 'holds not-run'],
   ['container', 'start fail revision', 'failed-earlier'],
@@ -115,6 +130,7 @@ const table = [
   ['ttl', 'start fail', 'holds failed'],
   ['ttl', 'pass revision', ''],
   ['ttl', 'pass revision expire', 'failed-earlier'],
+  ['ttl', 'pass expire deregister reload revision', 'failed-earlier'],
   ['ttl', 'pass edit revision', ''],
   ['ttl', 'pass edit revision expire', 'holds awaits-report'],
   ['ttl', 'pass renumber revision', 'holds awaits-report'],
@@ -125,6 +141,13 @@ const table = [
   ['tag', 'pass fail edit revision fail', ''],
   ['tag', 'pass edit revision', 'holds not-run'],
   ['tag', 'pass edit revision fail', 'holds tag-lost'],
+  ['template', 'pass revision', ''],
+  ['template', 'pass fail revision', ''],
+  ['template', 'pass fail restart fail empty revision', ''],
+  ['template', 'pass empty fail revision', 'holds failed'],
+  ['template', 'empty fail revision restart fail revision', 'holds failed'],
+  ['template', 'pass arrive stall fail apply', 'holds failed'],
+  ['template', 'pass empty fail revision pass', ''],
   ['watch', 'start', 'holds not-run'],
   ['watch', 'start fail restart fail', 'holds failed'],
   ['watch', 'pass revision fail', ''],

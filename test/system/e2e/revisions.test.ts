@@ -138,6 +138,37 @@ t.test('a revision is blamed for the scripts, tags, external nodes and watches t
   t.match(await status(agent, 'ccc'), { code: 0 })
 })
 
+t.test('a revision is not blamed for a dead service that returns, but for a failure during its copy', async t => {
+  const directory = temporaryDirectory(t, { dead: '', web: '' })
+  const service = (name: string) => ({ name, check: { args: ['ls', path.join(directory, name)], interval: '1s' } })
+  const main = { enable_local_script_checks: true, services: [service('dead'), service('web')] }
+  let agent = await startAgent(t, { conf: { 'main.json': main, 'REVISION': 'aaa' } })
+  const gate = (revision: string, ...flags: string[]) =>
+    commandLine(['status', `-revision=${revision}`, '-ignore-earlier-failures', ...flags], { port: agent.http })
+  const stop = async (name: string) => {
+    fs.rmSync(path.join(directory, name))
+    await until(
+      `${name} is critical`,
+      async () => (await agent.api(`/v1/agent/health/service/id/${name}`)).status === 503,
+    )
+  }
+  t.match(await status(agent, 'aaa'), { code: 0 })
+  await stop('dead')
+  await agent.api('/v1/agent/service/deregister/dead', { method: 'PUT' })
+  deploy(agent, 'bbb')
+  await untilFailing(agent, 'bbb', /service "dead" is overridden/)
+  await agent.api('/v1/agent/reload', { method: 'PUT' })
+  t.match(await gate('bbb', '-wait=2m'), { code: 0, out: /check "service:dead" was already failing/ })
+
+  deploy(agent, '')
+  await untilFailing(agent, 'bbb', /REVISION is missing, empty or invalid/)
+  await stop('web')
+  await agent.stop()
+  deploy(agent, 'ccc', { 'main.json': main })
+  agent = await agent.restart()
+  await until('the gate blames web', async () => (await gate('ccc')).out.includes('"service:web" failed in its latest'))
+})
+
 t.test('a server that ignores the parameters does not pass a deployment', async t => {
   const server = http.createServer((_, response) => {
     response.writeHead(200, { 'X-Consul-Default-Acl-Policy': 'allow' }).end('{"State": "ok"}')
