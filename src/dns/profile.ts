@@ -1,3 +1,4 @@
+import { byService } from '../model/catalog/by-service.js'
 import type { QueryClient } from '../catalog/index.js'
 import type { Settings } from '../config/index.js'
 import type { ServeCritical } from '../model/catalog/serve-critical.js'
@@ -73,16 +74,3 @@ export function profileOf(settings: Settings): Profile {
 /** Converts milliseconds to a record TTL in whole seconds, rounding down. */
 export const wholeSeconds = (milliseconds: number): number =>
   Math.min(0x7fffffff, Math.max(0, Math.floor(milliseconds / 1000)))
-
-/** Matches the exact name, then the longest `prefix*`. `*` alone matches every name. */
-function byService<Value>(configured: Readonly<Record<string, Value>>, unset: Value): (service: string) => Value {
-  const exact = new Map<string, Value>()
-  const prefixes: { prefix: string; value: Value }[] = []
-  for (const [key, value] of Object.entries(configured)) {
-    if (key.endsWith('*')) prefixes.push({ prefix: key.slice(0, -1), value })
-    else exact.set(key, value)
-  }
-  if (exact.size + prefixes.length === 0) return () => unset
-  prefixes.sort((a, b) => b.prefix.length - a.prefix.length)
-  return service => exact.get(service) ?? prefixes.find(({ prefix }) => service.startsWith(prefix))?.value ?? unset
-}

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { formatAddress } from '../../src/dns/records/addresses.js'
-import { isDomainName, parseName } from '../../src/dns/names.js'
+import { parseName } from '../../src/dns/names.js'
+import { isDomainName } from '../../src/lib/net/domain-name.js'
 import { recordType } from '../../src/dns/wire/protocol.js'
 import fc from '../support/fast-check.js'
 

@@ -4,53 +4,11 @@ import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import { defaultPriority } from '../../model/catalog/service-fields.js'
 import { isOutOfService, served, unhealthyState } from '../../model/catalog/serve-critical.js'
-import type { Instance, Check } from '../types.js'
+import { isGood, select } from '../../model/queries/select.js'
+import type { Instance } from '../types.js'
 import { resolveQuery } from './lookup.js'
 import { nearestFirst, originNode, type QueryOrigin } from './near.js'
 import type { PreparedQuery, ServiceQuery } from './types.js'
-
-type StringMap = Readonly<Record<string, string>>
-
-type Selection = Pick<ServiceQuery, 'onlyPassing' | 'ignoreCheckIds' | 'tags' | 'nodeMeta' | 'serviceMeta' | 'connect'>
-
-/** Returns the matching instances, preserving their order. */
-export function select(instances: readonly Instance[], query: Selection, anyHealth = false): readonly Instance[] {
-  // There is no service mesh, so no instance is connect-enabled.
-  if (query.connect) return []
-  const hasTags = tagTest(query.tags ?? [])
-  const ignored = new Set(query.ignoreCheckIds)
-  return instances.filter(
-    ({ node, service, checks }) =>
-      (anyHealth || checks.every(check => ignored.has(check.id) || isGood(check, query.onlyPassing)))
-      && hasAll(node.meta, query.nodeMeta)
-      && hasAll(service.meta, query.serviceMeta)
-      && hasTags(service.tags),
-  )
-}
-
-const isGood = ({ status }: Check, onlyPassing: boolean): boolean =>
-  onlyPassing ? status === 'passing' : status !== 'critical'
-
-function hasAll(meta: StringMap | null, required: StringMap | null): boolean {
-  return (
-    required === null
-    || Object.entries(required).every(
-      ([key, value]) => meta !== null && Object.hasOwn(meta, key) && meta[key] === value,
-    )
-  )
-}
-
-/** Returns a case-insensitive test that requires all plain tags and excludes those prefixed with `!`. */
-function tagTest(required: readonly string[]): (tags: readonly string[]) => boolean {
-  if (required.length === 0) return () => true
-  const lower = required.map(tag => tag.toLowerCase())
-  const must = lower.filter(tag => !tag.startsWith('!'))
-  const mustNot = lower.filter(tag => tag.startsWith('!')).map(tag => tag.slice(1))
-  return tags => {
-    const present = new Set(tags.map(tag => tag.toLowerCase()))
-    return must.every(tag => present.has(tag)) && !mustNot.some(tag => present.has(tag))
-  }
-}
 
 /** The other datacenters, for failover. */
 export interface RemoteDatacenters {

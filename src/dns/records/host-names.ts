@@ -2,7 +2,7 @@ import type { ZoneQuestion } from '../cache/answer-sets.js'
 import { orderOf } from '../cache/orders.js'
 import type { DnsLookupContext } from '../lookup-context.js'
 import type { DnsTarget } from './instance-addresses.js'
-import { isDomainName } from '../names.js'
+import { isDomainName } from '../../lib/net/domain-name.js'
 import { recordType } from '../wire/protocol.js'
 import type { DnsRecord } from './records.js'
 

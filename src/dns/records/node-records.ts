@@ -5,7 +5,8 @@ import { fixedAnswers, noData, noSuchName, type ZoneQuestion } from '../cache/an
 import type { DnsLookupContext } from '../lookup-context.js'
 import { resolveHost, classifyTarget } from './host-names.js'
 import { nodeDnsAddress } from './instance-addresses.js'
-import { isDomainName, type ParsedName } from '../names.js'
+import { isDomainName } from '../../lib/net/domain-name.js'
+import type { ParsedName } from '../names.js'
 import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord } from './records.js'
 

@@ -4,7 +4,7 @@ import { answerSet, fixedAnswers, soaRecord, type ZoneQuestion } from '../cache/
 import type { DnsLookupContext } from '../lookup-context.js'
 import { isHealthy } from './health.js'
 import { nodeDnsAddress } from './instance-addresses.js'
-import { isDomainName } from '../names.js'
+import { isDomainName } from '../../lib/net/domain-name.js'
 import { recordType } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { register } from '../../../src/catalog/index.js'
 import type { Catalog, ServiceQuery } from '../../../src/catalog/index.js'
-import { select } from '../../../src/catalog/queries/execute.js'
+import { select } from '../../../src/model/queries/select.js'
 import { openCatalog } from '../samples.js'
 import { serviceQuery } from './samples.js'
 
