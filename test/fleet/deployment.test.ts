@@ -206,14 +206,14 @@ t.test('the wait outlasts a restart, shows progress on a terminal, and explains 
   const ok = await status(undefined, gate)
   const failing = await status(undefined, { nodes: ['x'] })
   const down = new MusterError('CLI_UNREACHABLE', 'down')
-  const wait = async (results: (FleetStatus | Error)[], width?: number): Promise<string> => {
+  const wait = async (results: (FleetStatus | Error)[], showsProgress = false): Promise<string> => {
     let log = ''
     const request = async (): Promise<FleetStatus> => {
       const result = (results.length > 1 ? results.shift() : results[0]) ?? down
       if (result instanceof Error) throw result
       return result
     }
-    const outcome = waitForStatus(request, 2000, { width, err: text => (log += text) }, clock).then(
+    const outcome = waitForStatus(request, { waitMs: 2000, showsProgress }, { err: text => (log += text) }, clock).then(
       ({ State }) => State,
       () => 'error',
     )
@@ -222,7 +222,7 @@ t.test('the wait outlasts a restart, shows progress on a terminal, and explains 
   }
   t.equal(await wait([down, failing, ok]), 'ok')
   t.equal(
-    await wait([failing], 80),
+    await wait([failing], true),
     'Waiting: no agent matches "x"\nTimed out while waiting: no agent matches "x"\nfailing',
   )
   t.equal(await wait([failing, down]), 'Timed out while waiting: down\nfailing')

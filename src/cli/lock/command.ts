@@ -2,27 +2,21 @@ import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { commandClock, timerDelay } from '../../lib/async/clock.js'
+import { timerDelay } from '../../lib/async/clock.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import { platform } from '../../lib/platform/index.js'
 import { failureOf, startChild } from '../child.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
-import { Deadline, deadlineMs } from './deadline.js'
 import { withLockRules } from './denial.js'
 import { untilLost } from './monitor.js'
 import { Mutex } from './mutex.js'
 import { Semaphore } from './semaphore.js'
 import { createSession, type LockSession } from './session.js'
+import { startDeadline, unconfirmed } from './start-deadline.js'
+import { trapStopSignals } from './stop-signals.js'
 import { killGraceMs, responseTimeout, type DistributedLock } from './types.js'
-
-/**
- * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
- * means.
- */
-const stopSignals = new Set([...platform.processes.stopSignals, 'SIGHUP', 'SIGQUIT'] as const)
 
 /** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
 const minTimeout = 1000
@@ -128,7 +122,7 @@ interface LockWait {
 
 /**
  * Starts the timeout and traps termination signals until `release`, so that they cannot kill the process while it holds
- * the lock.
+ * the lock. While the child runs they are forwarded to it, and it decides what SIGHUP means.
  */
 function waitSignal(flags: ParsedFlags): LockWait {
   const text = flagValue(flags, 'timeout')
@@ -143,7 +137,7 @@ function waitSignal(flags: ParsedFlags): LockWait {
   const stop = (): void => {
     stopped.abort()
   }
-  for (const signal of stopSignals) process.on(signal, stop)
+  const restoreSignals = trapStopSignals(stop)
   const timer =
     timeout === undefined || timeout === 0 ? undefined : setTimeout(stop, timerDelay(Math.max(timeout, minTimeout)))
   const cancelTimeout = (): void => {
@@ -151,7 +145,7 @@ function waitSignal(flags: ParsedFlags): LockWait {
   }
   const release = (): void => {
     cancelTimeout()
-    for (const signal of stopSignals) process.off(signal, stop)
+    restoreSignals()
   }
   return { signal: stopped.signal, cancelTimeout, release }
 }
@@ -226,21 +220,6 @@ async function runHolding(
   await cleanUp(lock, logVerbose)
   // A child that was signaled to stop does not count as failed, whatever its exit status.
   return failure !== undefined && !child.wasTerminated() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
-}
-
-const unconfirmed = `The servers have not confirmed the lock for ${deadlineMs / 1000} s`
-
-/** Waits for the first confirmation, since the session may have ended during the wait for the lock. */
-async function startDeadline(lock: DistributedLock, { renew, lost }: LockSession): Promise<Deadline> {
-  const read = async (signal: AbortSignal): Promise<boolean> => (await lock.isHeld('', signal)).held
-  const deadline = new Deadline({ renew, read, clock: commandClock })
-  lost.addEventListener('abort', () => {
-    deadline.close()
-  })
-  if (await deadline.start()) return deadline
-  throw new MusterError('LOCK_FAILED', lost.aborted ? 'the session ended before the program started' : unconfirmed, {
-    hint: 'run "muster doctor" to check the agent and its servers',
-  })
 }
 
 async function tryAcquire(lock: DistributedLock, { renew }: LockSession, signal: AbortSignal): Promise<boolean> {

@@ -1,22 +1,15 @@
-import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
-import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, selectsOne, type FlagSpec } from '../../lib/process/flags.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
-import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { statusLines } from './lines.js'
+import { requestStatus } from './request.js'
 import { waitForStatus } from './wait.js'
 
 const exitCodes = { ok: 0, failing: 2, unknown: 3 }
-
-const oldServer = {
-  Code: 'old-release',
-  Message: 'the server runs 0.6.0, so earlier failures count, and it cannot list what is unverified',
-  Nodes: [],
-}
 
 const selector = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
 const ownFlags: readonly FlagSpec[] = [
@@ -76,7 +69,9 @@ export const command: CliCommand = {
     }
     const client = await ApiClient.connect(flags, io)
     const request = (signal?: AbortSignal): Promise<FleetStatus> => requestStatus(client, query, signal)
-    const status = await (waitMs === undefined ? request() : waitForStatus(request, waitMs, io))
+    const status = await (waitMs === undefined
+      ? request()
+      : waitForStatus(request, { waitMs, showsProgress: io.width !== undefined }, io))
     if (isJson) printJson(io, status)
     else io.out(statusLines(status, io.width, (query.node ?? query.service) !== undefined))
     if (status.Filtered || status.Agents.Unknown.some(({ Code }) => Code === 'denied'))
@@ -85,24 +80,4 @@ export const command: CliCommand = {
       )
     return exitCodes[status.State]
   },
-}
-
-async function requestStatus(client: ApiClient, query: ApiQuery, signal?: AbortSignal): Promise<FleetStatus> {
-  const response = await client.request('GET', '/v1/status/fleet', query, undefined, signal)
-  if (response.status === 404 || isUnknownToOlderServer(response))
-    throw new MusterError('CLI_ANSWER', 'the agent or its server cannot show the status of the fleet', {
-      status: 404,
-      hint: 'this command requires muster 0.5.0 or later on both the agent and its server',
-    })
-  if (response.status !== 200) throw unexpected(response)
-  const status = JSON.parse(response.body) as Omit<FleetStatus, 'Revisions' | 'Unmet' | 'Unverified'>
-    & Partial<FleetStatus>
-  // A server of 0.5.0 ignores the parameters, and would report on something else than was requested.
-  if (status.Unmet === undefined && Object.values(query).some(value => value !== undefined))
-    throw new MusterError('CLI_ANSWER', 'the server does not support -revision, -wait, -node and -service', {
-      status: 404,
-      hint: 'upgrade the servers to muster 0.6.0 or later',
-    })
-  const Unverified = status.Unverified ?? (query.settled === undefined ? [] : [oldServer])
-  return { ...status, Revisions: status.Revisions ?? [], Unmet: status.Unmet ?? [], Unverified }
 }

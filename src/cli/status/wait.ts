@@ -1,5 +1,6 @@
 import { commandClock, type Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import { isTransient } from '../api/is-transient.js'
@@ -13,14 +14,22 @@ const requestTimeoutMs = 10_000
 const progressIntervalMs = 1000
 const maxAnnounced = 20
 
+export interface WaitOptions {
+  readonly waitMs: number
+  /** Whether to print what it waits for, and not only what needs a fix. */
+  readonly showsProgress: boolean
+  /** Ends the wait with an error. */
+  readonly signal?: AbortSignal
+}
+
 /**
  * Requests the status until it is ok or the time is up, and returns the last one that was read.
  * @throws the last error, if no status was read
  */
 export async function waitForStatus(
   request: (signal: AbortSignal) => Promise<FleetStatus>,
-  waitMs: number,
-  io: Pick<Io, 'err' | 'width'>,
+  { waitMs, showsProgress, signal }: WaitOptions,
+  io: Pick<Io, 'err'>,
   clock: Clock = commandClock,
 ): Promise<FleetStatus> {
   const deadline = clock.monotonic() + waitMs
@@ -31,10 +40,11 @@ export async function waitForStatus(
     const startedAt = clock.monotonic()
     let obstacle: string
     try {
-      status = await request(AbortSignal.timeout(requestTimeoutMs))
+      status = await withTimeout(signal, requestTimeoutMs, request)
       if (status.State === 'ok') return status
       obstacle = firstObstacle(status)
     } catch (error) {
+      signal?.throwIfAborted()
       if (!isTransient(error) || (status === undefined && clock.monotonic() >= deadline)) throw error
       obstacle = errorMessage(error)
     }
@@ -48,10 +58,10 @@ export async function waitForStatus(
       announced.add(text)
       io.err(`Waiting for a fix: ${text}\n`)
     }
-    if (io.width !== undefined && obstacle !== shown.obstacle && now - shown.at >= progressIntervalMs) {
+    if (showsProgress && obstacle !== shown.obstacle && now - shown.at >= progressIntervalMs) {
       io.err(`Waiting: ${obstacle}\n`)
       shown = { obstacle, at: now }
     }
-    await pause(clock, Math.min(Math.max(minPauseMs, now - startedAt), deadline - now))
+    await pause(clock, Math.min(Math.max(minPauseMs, now - startedAt), deadline - now), signal)
   }
 }
