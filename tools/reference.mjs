@@ -45,6 +45,7 @@ function recorded() {
 export const handWrittenPages = [
   'access-control.md',
   'change-log.md',
+  'deploy.md',
   'fleet-status.md',
   'checks.md',
   'connections.md',

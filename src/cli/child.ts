@@ -31,6 +31,9 @@ export interface ChildOptions {
    */
   readonly input?: ChildStream<void>
   readonly inheritInput?: boolean
+  /** A file descriptor that receives stdout and stderr. By default, the child inherits both. */
+  readonly output?: number
+  readonly cwd?: string
   /** Milliseconds between a termination signal and SIGKILL for the child and its process group. */
   readonly grace?: number
   /**
@@ -44,20 +47,21 @@ export interface ChildOptions {
 const defaultGrace = 5000
 
 /**
- * Starts a child process that inherits stdout and stderr, and forwards signals to it and its descendants. The child
- * runs in its own process group unless it reads from a terminal, which only the foreground group may do. Processes that
- * ignore a termination signal are killed after the grace period.
+ * Starts a child process, and forwards signals to it and its descendants. The child runs in its own process group
+ * unless it reads from a terminal, which only the foreground group may do. Processes that ignore a termination signal
+ * are killed after the grace period.
  */
 export function startChild(
   argv: readonly string[],
-  { shell, env, input, inheritInput = false, grace = defaultGrace, supervision }: ChildOptions,
+  { shell, env, input, inheritInput = false, output, cwd, grace = defaultGrace, supervision }: ChildOptions,
 ): Child {
   const [program = '', ...rest] = shell ? platform.processes.shell(argv.join(' '), env.SHELL) : argv
   const grouped = !(inheritInput && process.stdin.isTTY)
   const child = spawn(program, rest, {
     detached: grouped,
     env: { ...env },
-    stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), 'inherit', 'inherit'],
+    stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), output ?? 'inherit', output ?? 'inherit'],
+    ...(cwd !== undefined && { cwd }),
   })
   input?.attach(child)
   const reachesGroup = grouped && supervision !== 'process'

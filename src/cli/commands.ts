@@ -43,6 +43,11 @@ const configuration: readonly CommandEntry[] = [
     summary: 'Reload the configuration files and wait for the result',
     load: () => import('./config/reload.js'),
   },
+  {
+    name: 'deploy',
+    summary: 'Copy a git commit to all machines in stages, and stop if it does harm',
+    load: () => import('./deploy/command.js'),
+  },
 ]
 
 const services: readonly CommandEntry[] = [

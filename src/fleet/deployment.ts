@@ -2,7 +2,7 @@ import { isDeclaredNode } from '../catalog/index.js'
 import { grouped } from '../lib/data/grouped.js'
 import { sameName } from '../lib/text/same-name.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
-import type { AgentGroup, RevisionStatus } from '../model/fleet-status.js'
+import { unmetTexts, type AgentGroup, type RevisionStatus } from '../model/fleet-status.js'
 import { AgentGroups } from './agent-groups.js'
 import {
   areTemplatesCurrent,
@@ -175,7 +175,7 @@ function revisionDifference(revisions: readonly DirectoryRevision[], wanted: str
   if (revisions.length === 0) return 'no config directory has a REVISION file'
   const parts = revisions.map(({ directory, running, onDisk }) => {
     const runs = `runs ${running || 'no revision'}${revisions.length > 1 ? ` in ${directory}` : ''}`
-    if (onDisk === '') return `${runs}, and REVISION is missing, empty or invalid`
+    if (onDisk === '') return `${runs}, and ${unmetTexts.emptyRevision}`
     return onDisk === running || onDisk === wanted ? runs : `${runs}, but has ${onDisk} on disk`
   })
   return parts.join('; ')

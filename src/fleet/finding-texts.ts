@@ -1,8 +1,9 @@
 import type { AclAuthorizer } from '../model/acl/access.js'
+import { unmetTexts } from '../model/fleet-status.js'
 import type { Finding, FindingState } from './deployment-report.js'
 
 const stateTexts: Readonly<Record<FindingState, string>> = {
-  'not-run': 'has not run yet',
+  'not-run': unmetTexts.notRun,
   'failed': 'failed in its latest run',
   'warning': 'passed before, and now has a warning',
   'awaits-report': 'waits for a report from the application',

@@ -100,3 +100,9 @@ export interface FleetStatus {
   /** Whether the caller lacks the permission to read some nodes or services. */
   readonly Filtered: boolean
 }
+
+/** Texts in `Unmet` that `muster deploy` recognizes, also from servers of 0.7.0. They must not change. */
+export const unmetTexts = {
+  notRun: 'has not run yet',
+  emptyRevision: 'REVISION is missing, empty or invalid',
+} as const

@@ -15,7 +15,7 @@ const decisions = {
   error: [
     'status',
     ...['agent', 'ready', 'stop', 'leave', 'checks', 'maint: -enable', 'monitor', 'changes', 'debug', 'explain: web'],
-    ...['plan', 'plan: old new', 'lookup: web', 'services export', 'schema'],
+    ...['plan', 'plan: old new', 'deploy: HEAD', 'lookup: web', 'services export', 'schema'],
     ...['catalog nodes', 'catalog services', 'event: -name=deploy payload', 'init', 'keygen', 'keyring: -install=a'],
     ...['kv get: a', 'kv put: a b', 'kv delete: a', 'kv export: a', 'kv import: []', 'kv sync: . a'],
     ...['template', 'template reload', 'template stop', 'remove: n1', 'force-leave: n1', 'rtt: n1 n2'],

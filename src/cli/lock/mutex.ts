@@ -33,21 +33,23 @@ export class Mutex implements DistributedLock {
         index = lastIndex
         continue
       }
-      if (
-        await kvWrite(
-          this.#client,
-          'PUT',
-          this.key,
-          { acquire: this.#session, flags: String(lockFlags) },
-          undefined,
-          responseDeadline(),
-        )
-      )
-        return true
+      if (await this.#write()) return true
       index = ''
       await pause(commandClock, lockRetryMs, signal)
     }
     return false
+  }
+
+  /**
+   * Like {@link acquire}, but does not wait.
+   * @param value becomes the value of the key
+   * @returns the key if another session holds it, and `delayed` if the lock is free, but the attempt has failed
+   */
+  async tryAcquire(value: Buffer, signal: AbortSignal): Promise<'acquired' | 'delayed' | KvPair> {
+    const { pair } = await this.#read('', signal)
+    this.#assertLockKey(pair)
+    if (pair !== undefined && pair.session !== '') return pair.session === this.#session ? 'acquired' : pair
+    return (await this.#write(value)) ? 'acquired' : 'delayed'
   }
 
   async isHeld(index: string, signal: AbortSignal): Promise<{ held: boolean; index: string }> {
@@ -72,6 +74,11 @@ export class Mutex implements DistributedLock {
     this.#assertLockKey(pair)
     if (pair.session !== '') return false
     return kvWrite(this.#client, 'DELETE', this.key, { cas: String(pair.modifyIndex) }, undefined, responseDeadline())
+  }
+
+  #write(value?: Buffer): Promise<boolean> {
+    const query = { acquire: this.#session, flags: String(lockFlags) }
+    return kvWrite(this.#client, 'PUT', this.key, query, value, responseDeadline())
   }
 
   /** Reads the key. With an `index`, blocks until it changes. */

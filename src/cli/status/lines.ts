@@ -100,7 +100,7 @@ export function lastingObstacles({ Unmet, Problems, Agents }: FleetStatus): read
   return [...problems, ...unknown].map(group => printable(groupText(group)))
 }
 
-const groupText = ({ Nodes, Message }: AgentGroup): string =>
+export const groupText = ({ Nodes, Message }: AgentGroup): string =>
   Nodes.length === 0 ? Message : `${nodesText(Nodes)}: ${Message}`
 
 const revisionGroup = ({ Revision, Directory, Nodes }: RevisionStatus): AgentGroup => ({

@@ -232,6 +232,30 @@ t.test('the CI examples in docs/validate.md use existing action inputs and hook 
   t.match(examples[3], `{"id":"${hook?.id}","args":["conf"],"pass_filenames":false,"always_run":true}`)
 })
 
+t.test('the workflow in docs/deploy-from-git.md validates and plans a pull request', async t => {
+  const { folder, copy, server } = createWorkspace(t)
+  const [example] = fencedBlocks(fs.readFileSync('docs/deploy-from-git.md', 'utf8'), 'yaml')
+  const target = path.join(folder, 'target')
+  const text = example?.text.replaceAll('sudo ln -s', 'ln -sfn').replaceAll('/etc/muster-deploy', target)
+  const { jobs } = yaml('example', text) as { jobs: { plan: { steps: readonly Partial<Step>[] } } }
+  fs.symlinkSync(copy, path.join(folder, 'muster'))
+  const templates = [{ source: `${target}/common/templates/a`, destination: '/a' }]
+  for (const side of ['old', 'new'])
+    writeFiles(path.join(folder, side), {
+      'common/a.json': { templates },
+      'common/templates/a': 'text',
+      'hosts/n1/a.json': { service: { name: side } },
+    })
+  const runStep = () =>
+    run(...withoutNodeOptions('bash', ['-e', '-c', jobs.plan.steps.at(-1)?.run ?? '']), {
+      cwd: folder,
+      env: { MUSTER_REPOSITORY: `${server}/owner/muster` },
+    })
+  t.match(await runStep(), { code: 0, out: /Service old loses all its instances/ })
+  writeFiles(folder, { 'new/hosts/n1/b.jsn': {} })
+  t.match(await runStep(), { code: 1, err: /b\.jsn/ })
+})
+
 t.test('the workflow in docs/validate.md summarizes the plan of a pull request, and fails only on errors', async t => {
   const { folder, copy, server } = createWorkspace(t)
   const [example] = fencedBlocks(fs.readFileSync('docs/validate.md', 'utf8'), 'yaml')

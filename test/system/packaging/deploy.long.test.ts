@@ -24,9 +24,10 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   const [server, first, second] = fleet as [FleetMachine, FleetMachine, FleetMachine]
   const onAll = (script: string) => Promise.all(fleet.map(machine => machine.get(script)))
   const inClone = (script: string) => server.get(`cd /root/fleet && ${script}`)
-  const head = () => inClone('git rev-parse --short HEAD')
+  const head = () => inClone('git rev-parse HEAD')
   const commit = (edit: string) => inClone(`${edit} && git add -A && git commit -m edit`).then(head)
-  const deploy = () => inClone('./deploy.sh')
+  const command = 'muster deploy -token-file=/root/deploy.token'
+  const deploy = () => inClone(command)
   const onDisk = () => onAll('cat /etc/muster-deploy/hosts/*/REVISION')
   const instances = async (name: string) =>
     JSON.parse(
@@ -35,15 +36,16 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
       ),
     ) as { ServicePort: number; CreateIndex: number }[]
   const ports = async (name: string) => (await instances(name)).map(({ ServicePort }) => ServicePort)
-  // On a slow machine, the short wait can expire before the job reaches the expected failure.
-  const untilJobFails = (output: RegExp) =>
+  // On a slow machine, the short wait can expire before the deployment reaches the expected failure.
+  /** Resolves with the printed command that rolls back. */
+  const untilDeploymentFails = (output: RegExp) =>
     until(
-      `the job fails with ${output}`,
+      `the deployment fails with ${output}`,
       async () => {
-        const { code, out } = await server.sh('cd /root/fleet && WAIT=5s ./deploy.sh 2>&1')
-        if (code === 0) t.fail(`the job has passed:\n${out}`)
+        const { code, out } = await server.sh(`cd /root/fleet && ${command} -wait=10s 2>&1`)
+        if (code === 0) t.fail(`the deployment has passed:\n${out}`)
         else assert.ok(code === 2 && output.test(out), out)
-        return true
+        return /^ {2}(muster deploy .*)/m.exec(out)?.[1] ?? assert.fail(out)
       },
       120_000,
     )
@@ -57,7 +59,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   await server.get(createRepository)
 
   // The first block restarts the agents, so the lookups start after it.
-  const setup = page('Prepare the machines', 'Write the job')
+  const setup = page('Prepare the machines', 'Create a token')
   await runOnMachines(t, setup.slice(0, 1), fleet)
   for (const client of [first, second]) {
     const lookUp = () => client.get('dig +short @127.0.0.1 -p 8600 shop.service.consul')
@@ -76,20 +78,28 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
     assert.ok(t.passing(), title)
   }
 
-  await step('a good commit is live when the job passes', async t => {
-    await runOnMachines(t, page('Review a change', 'Deploy'), fleet)
+  await step('a good commit is live when the command passes', async t => {
+    await runOnMachines(t, page('Deploy'), fleet)
     t.strictSame(await ports('ssh'), [22, 22, 22])
     t.match(await first.sh('runuser -u nobody cat /etc/muster-deploy/common/ssh.json5'), { err: /Permission denied/ })
   })
 
-  await step('a broken commit stops at the first machine, and the rollback removes it', async t => {
+  await step('a name is removed only if the commit allows it', async t => {
+    await runOnMachines(t, page('Remove a name'), fleet)
+    t.strictSame(await ports('ssh'), [])
+    await inClone('git revert --no-edit HEAD')
+    await deploy()
+  })
+
+  await step('a broken commit stops at the first machine, and the printed rollback removes it', async t => {
     const good = await head()
-    await server.get('echo export WAIT=10s >> /run/shell-state')
-    await runOnMachines(t, page('When the job fails'), fleet)
-    t.strictSame(await onDisk(), [good, await head(), good])
-    await server.get('echo unset WAIT >> /run/shell-state')
-    await runOnMachines(t, page('Roll back'), fleet)
-    t.strictSame(await ports('cart'), [])
+    const cart = '{ service: { name: "cart", check: { tcp: "127.0.0.1:9000", interval: "5s" } } }'
+    const bad = await commit(`echo '${cart}' > common/cart.json5`)
+    const rollback = await untilDeploymentFails(/client1: check "service:cart" failed in its latest run/)
+    t.strictSame(await onDisk(), [good, bad, good])
+    await inClone(`${rollback} -wait=2m && git revert --no-edit HEAD`)
+    t.strictSame([await onDisk(), await ports('cart')], [[good, good, good], []])
+    await deploy()
   })
 
   await step('an invalid commit reaches no machine', async t => {
@@ -100,28 +110,26 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
     await inClone('git revert --no-edit HEAD')
   })
 
-  await step('a file that conflicts with /etc/muster fails the job', async t => {
+  await step('a file that conflicts with /etc/muster fails the deployment', async () => {
     first.write('/etc/muster/db.json5', '{ service: { name: "db", port: 5432 } }')
     await commit(`sed -i 's/^{/{ services: [{ name: "db" }],/' hosts/client1/shop.json5`)
-    await untilJobFails(/client1 +runs \w+; .*shop\.json5:1 is invalid/)
-    await runOnMachines(t, page('Roll back'), fleet)
+    await untilDeploymentFails(/client1 +runs \w+; .*shop\.json5:1 is invalid/)
+    await inClone(`git revert --no-edit HEAD && ${command}`)
     await first.get('rm /etc/muster/db.json5')
   })
 
-  await step('a missed machine fails the job until a copy to it is complete', async t => {
+  await step('a missed machine fails the deployment until a copy to it is complete', async t => {
     const previous = await head()
     const next = await commit('sed -i s/22/23/ common/ssh.json5')
-    const missed = new RegExp(
-      `The copy to client2 failed.*1 of 2 agents run ${next}\n +client2 +runs ${previous}\n`,
-      's',
-    )
+    const missed = /client2: the copy failed/
     await second.get('systemctl stop ssh')
-    await untilJobFails(missed)
+    await untilDeploymentFails(missed)
+    t.strictSame(await onDisk(), [next, next, previous])
     // A mount point cannot be replaced, so this copy fails although REVISION is writable.
     const file = '/etc/muster-deploy/common/ssh.json5'
     await second.get(`systemctl start ssh && mount --bind ${file} ${file}`)
-    await untilJobFails(missed)
-    t.strictSame(await onDisk(), [next, next, previous])
+    await untilDeploymentFails(missed)
+    t.strictSame(await onDisk(), [next, next, ''])
     // The outdated file gets the time of the new one, and already has its size.
     await second.get(`umount ${file} && touch -d @${await inClone('git log -1 --format=%ct')} ${file}`)
     await deploy()

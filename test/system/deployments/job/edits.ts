@@ -4,6 +4,7 @@
  */
 import { fileNames, NoChoice, type Draft } from './draft.js'
 import {
+  agentServices,
   aliasTarget,
   checkId,
   closedPort,
@@ -26,6 +27,7 @@ const isExternal = (service: Service): boolean => !onAgent(service)
 const isTtl = (check: Check): boolean => check.kind === 'ttl'
 const isTagCheck = (check: Check): boolean => check.target === 'primary'
 const hasTagCheck = (service: Service): boolean => service.tagCheck !== undefined
+const hasTags = (service: Service): boolean => service.tags.length > 0
 const hasRoom = (service: Service): boolean => onAgent(service) && service.checks.length < 3
 const hasHostDirectory = (service: Service): boolean => onAgent(service) && service.directory !== 'common'
 
@@ -52,6 +54,29 @@ export const harmlessEdits = {
   'remove a service': draft => {
     if (new Set(ofType(draft.definitions, 'service').map(({ name }) => name)).size < 6) throw new NoChoice()
     draft.remove(draft.services())
+  },
+  'remove an instance': draft => {
+    const copies = draft.copies('service', hasHostDirectory)
+    if (copies.length < 2) throw new NoChoice()
+    draft.remove([draft.choices.pick(copies)])
+  },
+  'misspell a service': draft => {
+    const name = draft.unusedName(agentServices)
+    const copies = draft.copies('service', onAgent)
+    assign(copies, { name, port: portsOf(name)[0] })
+    // The name also selects the application, and two applications must not report to one check.
+    const serial = draft.choices.serial()
+    for (const [at, check] of copies.flatMap(({ checks }) => [...checks.filter(isTtl).entries()]))
+      assign([check], { id: `heartbeat-${serial}-${at}`, reportedId: `heartbeat-${serial}-${at}` })
+  },
+  'misspell a tag': draft => {
+    for (const service of draft.services(hasTags)) service.tags = service.tags.map(tag => `${tag.slice(1)}${tag[0]}`)
+  },
+  'move a tag to another machine': draft => {
+    const copies = draft.copies('service', hasHostDirectory)
+    const owner = draft.choices.pick(copies.filter(({ tags }) => !tags.includes('main')))
+    for (const service of copies)
+      service.tags = service === owner ? [...service.tags, 'main'] : service.tags.filter(tag => tag !== 'main')
   },
   'add an instance': draft => {
     const service = draft.choices.pick(draft.services(hasHostDirectory))
@@ -250,7 +275,7 @@ export function firstRepository(draft: Draft): Repository {
   return [
     service(aliasTarget, 'common', [draft.check('tcp')]),
     { ...service('web', 'common', [draft.check('http'), draft.check('script', 'stable')]), tags: ['blue'] },
-    db,
+    { ...db, tags: ['main'] },
     { ...structuredClone(db), directory: 'client2' },
     worker,
     { ...structuredClone(worker), directory: server },

@@ -72,7 +72,7 @@ export function failingChecks({ key, node, service }: Instance, conditions: Cond
 }
 
 /** Whether the instance is in DNS, provided that the files are right. */
-const isServing = (instance: Instance, conditions: Conditions): boolean =>
+export const isServing = (instance: Instance, conditions: Conditions): boolean =>
   !isDrained(instance, conditions) && failingChecks(instance, conditions).length === 0
 
 /** The tags of an instance, provided that the files are right. */

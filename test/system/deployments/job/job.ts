@@ -1,4 +1,4 @@
-// @requires bash git rsync tar
+// @requires bash git rsync
 import fs from 'node:fs'
 import path from 'node:path'
 import { program } from '../../../support/agent-process.js'
@@ -8,109 +8,122 @@ import { fencedBlocks } from '../../../support/shell-document.js'
 import { deployDirectory, filesOf, machineRoot } from './files.js'
 import { managementToken, type Fleet } from './fleet.js'
 import { server, type Host, type Repository } from './repository.js'
+import { Ssh } from './ssh.js'
 
 const page = 'docs/deploy-from-git.md'
 
-function fromManual(pattern: RegExp): string {
-  for (const { text } of fencedBlocks(readText(page), 'sh')) {
-    const found = pattern.exec(text)?.[1]
-    if (found !== undefined) return found
-  }
-  throw new Error(`no script in ${page} matches ${pattern}`)
+export interface Commit {
+  readonly id: string
+  /** Its position in the history, which is linear. */
+  readonly index: number
+  readonly repository: Repository
+  /** The names in its `Allow-Removal` trailers. */
+  readonly allowed: readonly string[]
 }
 
-/** Stands in for `ssh -l root HOST COMMAND...`: it logs the host, and runs the command in the host's directory. */
-const sshWrapper = (machines: string, log: string): string => `#!/bin/bash
-while [[ $1 == -* ]]; do shift 2; done
-host=\${1#root@}
-shift
-echo "$host" >> '${log}'
-command="$*" root='${machineRoot}'
-exec bash -c "\${command//$root/${machines}/$host}"
-`
+/** The scripts that create the directory `../clone`. `$1` is an earlier commit. */
+const stale =
+  'git init -q ../clone; cd ../clone; git remote add origin ../fleet; git fetch -q origin "$1"; git checkout -q "$1"'
+const clones = {
+  full: 'git clone -q . ../clone',
+  shallow: 'git clone -q --depth=1 "file://$PWD" ../clone',
+  stale,
+  diverged: `${stale}; echo {} > common/other.json5; git add -A; git commit -q -m Other`,
+}
+export type Clone = keyof typeof clones
 
 export interface JobResult {
-  readonly hasPassed: boolean
+  readonly code: number | null
+  readonly command: string
   readonly output: string
-  /** The hosts that the job has copied to, in the order of their first copies. */
-  readonly contacted: readonly Host[]
+  readonly Outcome: string
+  readonly Stages: readonly (readonly Host[])[]
+  readonly Hosts: readonly { readonly Name: Host; readonly State: string }[]
+  readonly LostNames: readonly { readonly Name: string; readonly Hosts: readonly Host[] }[]
+  readonly Rollback: string
 }
 
-/** A git repository with the job of the manual. Only the paths of its token and of the machines' files are replaced. */
+/** A git repository, and the token of the manual to deploy it with. */
 export class Job {
+  readonly commits: Commit[] = []
+  readonly ssh: Ssh
   readonly #fleet: Fleet
-  readonly #script: string
-  readonly #commits = new Map<string, Repository>()
 
   private constructor(fleet: Fleet) {
     this.#fleet = fleet
-    this.#script = this.#redirected(fromManual(/^cat > deploy\.sh <<'EOF'\n([^]*?)^EOF$/m))
+    this.ssh = new Ssh(fleet.directory)
   }
 
   static async create(fleet: Fleet): Promise<Job> {
     const job = new Job(fleet)
-    job.#write('bin/muster', `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`)
-    job.#write('bin/ssh', sshWrapper(fleet.directory, job.#path('ssh.log')))
-    job.#write('fleet/deploy.sh', job.#script)
+    job.#write('bin/muster', `#!/bin/sh\necho $$ > "$HOME/pid"\nexec '${process.execPath}' '${program}' "$@"\n`)
+    job.#write('bin/ssh', job.ssh.script)
     job.#write('.gitconfig', '[user]\nname = test\nemail = test@example.com\n')
-    const createToken = job.#redirected(fromManual(/^(muster acl policy create[^]*)/m))
-    await job.#succeed(`export CONSUL_HTTP_TOKEN=${managementToken}\n${createToken}\ngit init -q`)
+    fs.mkdirSync(job.#path('fleet'))
+    const createToken = fencedBlocks(readText(page), 'sh').find(({ text }) => text.includes('acl policy create'))
+    if (createToken === undefined) throw new Error(`no script in ${page} creates the token`)
+    await job.succeed(
+      `git init -q; unset MUSTER_HTTP_TOKEN_FILE; export CONSUL_HTTP_TOKEN=${managementToken}\n${job.redirected(createToken.text)}`,
+    )
     return job
   }
 
-  /** Returns the ID of the new commit. */
-  async commit(repository: Repository, message: string): Promise<string> {
+  get head(): Commit {
+    const head = this.commits.at(-1)
+    if (head === undefined) throw new Error('there is no commit yet')
+    return head
+  }
+
+  async commit(repository: Repository, subject: string, allowed: readonly string[] = []): Promise<void> {
     for (const directory of ['common', 'hosts'])
       fs.rmSync(this.#path(`fleet/${directory}`), { recursive: true, force: true })
     for (const [name, content] of filesOf(repository, this.#fleet.addresses)) this.#write(`fleet/${name}`, content)
-    const id = await this.#succeed('git add -A; git commit -q --allow-empty -m "$1"; git rev-parse HEAD', message)
-    this.#commits.set(id, repository)
-    return id
-  }
-
-  /** The commit that the REVISION file of a host names. */
-  commitOn(host: Host): { readonly id: string; readonly repository: Repository } {
-    const revision = this.#fleet.revisionOn(host)
-    if (revision === '') return { id: '', repository: [] }
-    for (const [id, repository] of this.#commits) if (id.startsWith(revision)) return { id, repository }
-    throw new Error(`${host} has the unknown revision ${revision}`)
+    const message = [subject, '', ...allowed.map(name => `Allow-Removal: ${name}`)].join('\n')
+    const id = await this.succeed('git add -A; git commit -q --allow-empty -m "$1"; git rev-parse HEAD', message)
+    this.commits.push({ id, index: this.commits.length, repository, allowed })
   }
 
   /** The commits after `id`, with their diffs. */
   changesSince(id: string): Promise<string> {
-    return this.#succeed('git log --reverse --patch --unified=8 --format="%n%h %s" "$1..HEAD"', id)
+    return this.succeed('git log --reverse --patch --unified=8 --format="%n%h %B" "$1..HEAD"', id)
   }
 
-  async run(wait: string, firstHosts: readonly Host[]): Promise<JobResult> {
-    this.#write('ssh.log', '')
-    const { code, out } = await this.#shell(`WAIT=${wait} ./deploy.sh "$@" 2>&1`, firstHosts)
-    const contacted = new Set(readText(this.#path('ssh.log')).match(/\S+/g) as Host[] | null)
-    if (code === null) throw new Error(`the job hangs:\n${out}`)
-    return { hasPassed: code === 0, output: `${out}exit code ${code}`, contacted: [...contacted] }
+  /** Replaces the last clone. Returns the start of a script that runs in the new one. */
+  async clone(kind: Clone, earlier = ''): Promise<string> {
+    await this.succeed(`rm -rf ../clone; ${clones[kind]}`, earlier)
+    return 'cd ../clone;'
   }
 
-  #path(name: string): string {
-    return path.join(this.#fleet.directory, 'job', name)
+  /** Runs a script that ends in `muster deploy`, to which it passes `flags`. */
+  async deploy(script: string, flags: readonly string[]): Promise<JobResult> {
+    const target = `-target=${machineRoot}/${deployDirectory}`
+    const { code, out, err } = await this.shell(`${script} "$@"`, [target, '-format=json', ...flags])
+    const command = [script, ...flags].join(' ')
+    const output = `$ ${command}\n${err}exit code ${code}`
+    if (code === null || !out.startsWith('{')) throw new Error(`the job hangs or has crashed:\n${output}`)
+    return { ...(JSON.parse(out) as JobResult), code, command, output }
   }
 
-  #redirected(script: string): string {
+  /** Signals the `muster` that has started last. */
+  interrupt(signal: NodeJS.Signals): void {
+    process.kill(Number(readText(this.#path('pid'))), signal)
+  }
+
+  /** Replaces the paths of the manual with those of this test. */
+  redirected(script: string): string {
     return script
       .replaceAll('/root/deploy.token', this.#path('deploy.token'))
       .replaceAll(`/${deployDirectory}`, `${machineRoot}/${deployDirectory}`)
   }
 
-  #write(name: string, content: string): void {
-    fs.mkdirSync(path.dirname(this.#path(name)), { recursive: true })
-    fs.writeFileSync(this.#path(name), content, { mode: content.startsWith('#!') ? 0o755 : 0o644 })
-  }
-
   /** The environment is empty, so that no variable of the caller redirects git, rsync or muster. */
-  #shell(script: string, args: readonly string[]) {
+  shell(script: string, args: readonly string[] = []) {
     const env = [
       `PATH=${this.#path('bin')}:${process.env.PATH ?? ''}`,
       `HOME=${this.#path('')}`,
       `RSYNC_RSH=${this.#path('bin/ssh')}`,
       `MUSTER_HTTP_ADDR=${this.#fleet.agent(server).url}`,
+      `MUSTER_HTTP_TOKEN_FILE=${this.#path('deploy.token')}`,
     ]
     return run('env', ['-i', ...env, 'bash', '-ec', script, 'bash', ...args], {
       cwd: this.#path('fleet'),
@@ -118,9 +131,18 @@ export class Job {
     })
   }
 
-  async #succeed(script: string, ...args: readonly string[]): Promise<string> {
-    const { code, out, err } = await this.#shell(script, args)
+  async succeed(script: string, ...args: readonly string[]): Promise<string> {
+    const { code, out, err } = await this.shell(script, args)
     if (code !== 0) throw new Error(`${script}\nexited with ${code}: ${out}${err}`)
     return out.trim()
+  }
+
+  #path(name: string): string {
+    return path.join(this.#fleet.directory, 'job', name)
+  }
+
+  #write(name: string, content: string): void {
+    fs.mkdirSync(path.dirname(this.#path(name)), { recursive: true })
+    fs.writeFileSync(this.#path(name), content, { mode: content.startsWith('#!') ? 0o755 : 0o644 })
   }
 }

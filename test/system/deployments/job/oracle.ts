@@ -7,7 +7,6 @@ import {
   harmsOf,
   instancesOf,
   isDrained,
-  keyOf,
   servedNames,
   tagsOf,
   uncertainIn,
@@ -16,40 +15,88 @@ import {
 } from './health.js'
 import type { JobResult } from './job.js'
 import { lookUp } from './lookups.js'
-import { checkId, externalNode, hosts, server, serviceNames, type Host, type NodeName } from './repository.js'
-import type { Outcome } from './steps.js'
+import { deployedBy, forbiddenLosses, namesAtRisk, type Deployment } from './removals.js'
+import {
+  checkId,
+  externalNode,
+  hosts,
+  server,
+  serviceNames,
+  type Definition,
+  type Host,
+  type NodeName,
+} from './repository.js'
+import type { Connection } from './ssh.js'
+import type { Mishap, Outcome } from './steps.js'
 
 export interface JobObservation {
   readonly expected: Outcome
+  readonly mishap: Mishap | undefined
+  readonly deployment: Deployment
+  /** The hosts that had harm or an incomplete copy before the run. */
+  readonly troubled: readonly Host[]
+  /** Whether the run skips the server although its declared data changes. */
+  readonly skipsData: boolean
   readonly result: JobResult
-  /** The hosts whose REVISION file names the head. */
+  readonly connections: readonly Connection[]
+  /** The hosts whose REVISION file names the commit. */
   readonly reached: readonly Host[]
-  readonly before: Deployed
   readonly after: Deployed
-  readonly conditions: Conditions
 }
 
-export function jobViolations({ expected, result, reached, before, after, conditions }: JobObservation): string[] {
+export function jobViolations(observation: JobObservation): readonly string[] {
+  const { mishap, deployment, result, connections, reached, after } = observation
   const violations: string[] = []
-  if (expected === 'pass' && !result.hasPassed) violations.push('the job has failed for a harmless commit')
-  if (expected === 'fail' && result.hasPassed) violations.push('the job has passed a harmful commit')
-  const missed = (result.hasPassed ? hosts : result.contacted).filter(host => !reached.includes(host))
+  const codes = rightCodes(observation)
+  if (!codes.includes(result.code)) violations.push(`the exit code is ${result.code}, and not ${codes.join(' or ')}`)
+
+  const skipped = mishap?.kind === 'skip' ? mishap.host : undefined
+  const contacted = connections.map(({ host }) => host)
+  if (skipped && contacted.includes(skipped)) violations.push('the skipped host was contacted')
+  const copied = result.Hosts.filter(({ State }) => ['copied', 'failed', 'verified'].includes(State))
+  const claimed = result.code === 0 ? hosts.filter(host => host !== skipped) : copied.map(({ Name }) => Name)
+  const missed = claimed.filter(host => !reached.includes(host))
   if (missed.length > 0) violations.push(`the commit has not arrived on ${missed.join(', ')}`)
+  // Only the hosts of one stage, whose copies all start at once, can follow a failed copy.
+  const stage = result.Stages.find(names => names.some(host => host === failedHost(observation)))
+  const later = stage && result.Stages.slice(result.Stages.indexOf(stage) + 1).flat()
+  if (later?.some(host => contacted.includes(host))) violations.push('a stage has followed a failed copy')
+
+  const lost = forbiddenLosses({ ...deployment, target: after }, allowingFlags(result))
+  if (lost.length > 0) violations.push(`${lost.join(', ')} has left DNS, although nothing allows that`)
 
   const harmedHosts = (deployed: Deployed) =>
-    new Set(harmsOf(deployed, conditions).flatMap(harm => (harm.isVerifiable && !harm.isGlobal ? harm.host : [])))
+    new Set(
+      harmsOf(deployed, deployment.conditions).flatMap(one => (one.isVerifiable && !one.isGlobal ? one.host : [])),
+    )
   const harmed = harmedHosts(after)
-  // A host that gains a service must precede the harmed host that loses it. The manual warns of this conflict.
-  const keysOf = (deployed: Deployed) => instancesOf(deployed).map(({ key }) => key)
-  const earlier = harmedHosts(before)
-  for (const { key, host, service } of instancesOf(after)) {
-    const isMoved =
-      !keysOf(before).includes(key) && [...earlier].some(from => keysOf(before).includes(keyOf(service.name, from)))
-    if (isMoved && !earlier.has(host)) harmed.delete(host)
-  }
-  if (harmed.size > Math.max(1, earlier.size))
+  if (harmed.size > Math.max(1, harmedHosts(deployedBy(deployment.received)).size))
     violations.push(`the harm has spread to ${[...harmed].join(', ')}, each of which could verify it`)
   return violations
+}
+
+const allowingFlags = ({ command }: JobResult): readonly string[] => command.match(/(?<=-allow-removal=)\S+/g) ?? []
+
+const failedHost = ({ mishap, connections }: JobObservation): Host | undefined =>
+  mishap?.kind === 'failed copy' ? connections[mishap.connection - 1]?.host : undefined
+
+function rightCodes(observation: JobObservation): readonly (number | null)[] {
+  const { expected, mishap, deployment, troubled, skipsData, result, connections } = observation
+  if (failedHost(observation) !== undefined) return [2]
+  if (skipsData && result.Outcome === 'rejected') return [1]
+  if (mishap?.kind === 'interrupt' && result.Outcome === 'interrupted') return [1]
+  // The later connections hang, so the signal has arrived before the end.
+  if (mishap?.kind === 'interrupt' && connections.length > mishap.connection) return [1]
+  const isInvalid = (one: Definition) => 'defect' in one && /invalid|not read|syntax error/.test(one.defect ?? '')
+  if (deployment.history.at(-1)?.repository.some(isInvalid)) return [1]
+  // A host in trouble goes first, and must not give up a service before its new host has it.
+  const atRisk = namesAtRisk(deployment).filter(name => !allowingFlags(result).includes(name))
+  const isJustified = ({ Name, Hosts }: JobResult['LostNames'][number]) =>
+    atRisk.some(name => `.${Name}`.endsWith(`.${name}`))
+    || (Hosts.some(host => troubled.includes(host)) && result.output.includes('It moves to'))
+  if (result.LostNames.length > 0 && result.LostNames.every(isJustified)) return [2]
+  if (expected === 'pass') return [0]
+  return expected === 'fail' && mishap?.kind !== 'skip' ? [2] : [0, 2]
 }
 
 interface HealthEntry {

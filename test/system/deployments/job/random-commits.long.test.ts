@@ -1,7 +1,7 @@
 import t from 'tap'
 import { testSeed } from '../../../support/seeded.js'
 import { checkSteps } from './check-steps.js'
-import { drawSteps } from './steps.js'
+import { drawSteps } from './draw-steps.js'
 
 const { DEPLOY_COMMITS = '60', DEPLOY_EDITS = '.' } = process.env
 if (!/^[1-9]\d*$/.test(DEPLOY_COMMITS))

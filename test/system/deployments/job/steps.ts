@@ -14,19 +14,37 @@ import {
   type Conditions,
   type Instance,
 } from './health.js'
+import { declaredNames } from './removals.js'
 import { aliasTarget, changedNames, checkId, hosts, type Check, type Host, type Repository } from './repository.js'
 
 export type Outcome = 'pass' | 'fail' | 'pass or fail'
 
+/** What distinguishes a run from a plain `muster deploy` with the flags that its commit needs. */
+export type Mishap =
+  | { readonly kind: 'stale' | 'diverged' | 'second run' | 'no flags' | 'rollback' }
+  | { readonly kind: 'skip'; readonly host: Host }
+  | { readonly kind: 'failed copy'; readonly connection: number }
+  /** The signal follows the end of that connection. */
+  | { readonly kind: 'interrupt'; readonly connection: number; readonly signal: NodeJS.Signals }
+
+export interface JobStep {
+  /** Unless the mishap ends the run. */
+  readonly expected: Outcome
+  /** Undefined for the repository in which the commits are made. */
+  readonly clone: 'full' | 'shallow' | undefined
+  readonly rewritesFiles: boolean
+  readonly mishap: Mishap | undefined
+}
+
 export type Step = { readonly title: string } & (
-  | { readonly type: 'commit'; readonly repository: Repository }
-  | { readonly type: 'job'; readonly expected: Outcome }
+  | { readonly type: 'commit'; readonly repository: Repository; readonly hasTrailers: boolean }
+  | ({ readonly type: 'job' } & JobStep)
   | { readonly type: 'event'; readonly conditions: Conditions }
   | { readonly type: 'restart'; readonly host: Host }
 )
 
 const edits = { ...harmlessEdits, ...harmfulEdits }
-type EditName = keyof typeof edits
+export type EditName = keyof typeof edits
 
 interface Edited {
   readonly title: string
@@ -53,7 +71,12 @@ function attempt<Result>(draw: () => Result | undefined): Result | undefined {
 export class Scenario {
   readonly steps: Step[] = []
   readonly choices: Choices
+  /** For how a job runs, so that a change of it does not change the commits of a seed. */
+  readonly #manners: Choices
   #head: Repository = []
+  /** The oldest commit that a host may have. */
+  #oldest: Repository = []
+  #planned: { readonly mishap: Mishap; readonly isLastRun: boolean } | undefined
   #conditions = initialConditions
   /** The commit before the latest change, which a revert restores. */
   #previous: Repository | undefined
@@ -66,8 +89,19 @@ export class Scenario {
 
   constructor(seed: number) {
     this.choices = new Choices(seeded(seed))
+    this.#manners = new Choices(seeded(seed + 1))
     this.#commit({ title: 'the first commit', repository: firstRepository(new Draft([], this.choices)) })
     this.runJob()
+  }
+
+  /** Whether every host has the head. */
+  get isFinished(): boolean {
+    return this.#oldest === this.#head
+  }
+
+  /** The next job starts with a run that has the mishap. With `isLastRun`, a harmless commit gets no other run. */
+  planMishap(mishap: Mishap, isLastRun = false): void {
+    this.#planned = { mishap, isLastRun }
   }
 
   /** Commits and deploys `count` edits among `names`. Returns false if none of them applies. */
@@ -88,7 +122,7 @@ export class Scenario {
     const edited = attempt(() => {
       const { title, repository } = this.#edit(names, fixed)
       const changed = changedNames(fixed, repository)
-      const isDistinct = !changedNames(reverted, fixed).some(name => changed.includes(name))
+      const isDistinct = !changedNames(this.#oldest, fixed).some(name => changed.includes(name))
       // Maintenance mode belongs to an ID, which the model does not track.
       const endsDrain =
         changed.includes(aliasTarget) && this.#conditions.drained.some(key => key.startsWith(aliasTarget))
@@ -117,6 +151,8 @@ export class Scenario {
       repository: restored(isRevert ? reverted : fixed),
     })
     this.#harm = undefined
+    // Events follow a repair, and they would meet the harm.
+    this.#planned &&= { ...this.#planned, isLastRun: false }
     this.runJob()
   }
 
@@ -139,15 +175,21 @@ export class Scenario {
     const harms = this.#harms(this.#head)
     const blocking = instances.filter(one => this.#suspect.includes(one.key) && !isDrained(one, this.#conditions))
     this.#unverified = instances.filter(one => isDrained(one, this.#conditions)).map(({ key }) => key)
-    if (harms.some(({ isVerifiable }) => isVerifiable)) this.#job('fail', 'the commit is harmful')
-    else if (harms.length > 0) this.#job('pass or fail', 'no host can verify the harm')
-    else if (blocking.length === 0) this.#job('pass', 'the commit is harmless')
+    const keys = blocking.map(({ key }) => key).join(', ')
+    const planned = this.#planned
+    this.#planned = undefined
+    const run = (expected: Outcome, reason: string): void => {
+      if (planned !== undefined) this.#job(expected, reason, planned.mishap)
+      if (expected !== 'pass' || planned?.isLastRun !== true) this.#job(expected, reason)
+    }
+    if (harms.some(({ isVerifiable }) => isVerifiable)) run('fail', 'the commit is harmful')
+    else if (harms.length > 0) run('pass or fail', 'no host can verify the harm')
+    else if (blocking.length === 0) run('pass', 'the commit is harmless')
     else {
-      const keys = blocking.map(({ key }) => key)
-      this.#job('pass or fail', `${keys.join(', ')} has not passed since its check was edited`)
+      run('pass or fail', `${keys} has not passed since its check was edited`)
       const causes = blocking.flatMap(({ key, node }) => [key, keyOf(aliasTarget, node)])
       const { down, drained } = this.#conditions
-      this.#event(`repair ${keys.join(', ')}`, { down: without(down, ...causes), drained: without(drained, ...causes) })
+      this.#event(`repair ${keys}`, { down: without(down, ...causes), drained: without(drained, ...causes) })
       this.#job('pass', 'the commit is harmless')
     }
   }
@@ -206,10 +248,10 @@ export class Scenario {
     return harmsOf(everywhere(repository), this.#conditions)
   }
 
-  /** The definitions that the commits since the last harmless one have changed or harmed. */
+  /** The definitions that the commits since the oldest one have changed or harmed. */
   #pendingNames(): readonly string[] {
     const harmed = this.#harms(this.#head).map(({ definition }) => definition.name)
-    return [...changedNames(this.#harm?.reverted ?? this.#head, this.#head), ...harmed]
+    return [...changedNames(this.#oldest, this.#head), ...harmed]
   }
 
   #edit(names: readonly EditName[], repository: Repository): Edited {
@@ -233,7 +275,7 @@ export class Scenario {
       const edited = attempt(() => {
         const { title, repository } = this.#edit(names, before)
         const isUnrelated = !changedNames(before, repository).some(name => used.includes(name))
-        const canBeOrdered = movedServices(this.#harm?.reverted ?? this.#head, repository).length < 2
+        const canBeOrdered = movedServices(this.#oldest, repository).length < 2
         return isUnrelated && canBeOrdered && this.#isHarmless(before, repository) ? { title, repository } : undefined
       })
       if (edited !== undefined)
@@ -268,7 +310,8 @@ export class Scenario {
     )
     this.#head = repository
     this.#retainSuspects([...this.#suspect, ...edited.map(({ key }) => key)])
-    this.steps.push({ type: 'commit', title: `commit: ${title}`, repository })
+    const hasTrailers = this.#planned?.mishap.kind !== 'no flags' && this.#manners.chance(0.6)
+    this.steps.push({ type: 'commit', title: `commit: ${title}`, repository, hasTrailers })
   }
 
   #event(title: string, change: Partial<Conditions>): void {
@@ -278,25 +321,35 @@ export class Scenario {
   }
 
   #retainSuspects(keys: readonly string[]): void {
-    // A host may still have the last harmless commit.
-    const instances = [...instancesIn(this.#head), ...instancesIn(this.#harm?.reverted ?? [])]
+    const instances = [...instancesIn(this.#head), ...instancesIn(this.#oldest)]
     const failing = instances.filter(one => failingChecks(one, this.#conditions).length > 0)
     this.#suspect = keys.filter(key => failing.some(one => one.key === key))
   }
 
-  #job(expected: Outcome, reason: string): void {
-    const title = `run the job, which ${expected === 'pass or fail' ? 'may' : 'must'} ${expected}: ${reason}`
-    this.steps.push({ type: 'job', title, expected })
+  #job(expected: Outcome, reason: string, mishap?: Mishap): void {
+    const clone = this.#manners.pick([undefined, 'full', 'shallow'])
+    const rewritesFiles = this.#manners.chance(0.3)
+    const manner = [
+      clone && `${clone} clone`,
+      rewritesFiles && 'rewriting copy',
+      ...Object.values<string | number>(mishap ?? {}),
+    ]
+    const outcome = `${expected === 'pass or fail' ? 'may' : 'must'} ${expected}`
+    const title = `run the job (${manner.filter(Boolean).join(', ') || 'plain'}), which ${outcome}: ${reason}`
+    this.steps.push({ type: 'job', title, expected, clone, rewritesFiles, mishap })
+    if (expected === 'pass' && mishap === undefined) this.#oldest = this.#head
   }
 }
 
-/** The services that both gain and lose a host. Two of them can require opposite orders. */
+/** The services with a name that both gains and loses a host. Two of them can require opposite orders. */
 function movedServices(before: Repository, after: Repository): readonly string[] {
-  const onlyIn = (one: Repository, other: Repository) => {
-    const keys = instancesIn(other).map(({ key }) => key)
-    return instancesIn(one).flatMap(({ key, service }) => (keys.includes(key) ? [] : service.name))
-  }
-  return [...new Set(onlyIn(before, after))].filter(name => onlyIn(after, before).includes(name))
+  const onlyIn = (one: Repository, other: Repository) =>
+    instancesIn(one).flatMap(instance => {
+      const counterparts = instancesIn(other).filter(({ key }) => key === instance.key)
+      return without(declaredNames(instance), ...counterparts.flatMap(declaredNames))
+    })
+  const names = onlyIn(before, after).filter(name => onlyIn(after, before).includes(name))
+  return [...new Set(names.map(name => name.replace(/.*\./, '')))]
 }
 
 /** A new TTL check, and a new check of an external node, are critical at first unless they have a `status`. */
@@ -313,30 +366,4 @@ function addsCriticalCheck(before: Repository, after: Repository): boolean {
       })
     )
   })
-}
-
-/** Draws at least `commits` commits after the first. `pattern` selects the edits by name. */
-export function drawSteps(seed: number, commits: number, pattern = /./): readonly Step[] {
-  const scenario = new Scenario(seed)
-  const { choices, steps } = scenario
-  const namesIn = (table: object) => Object.keys(table).filter(name => pattern.test(name)) as EditName[]
-  const harmless = namesIn(harmlessEdits)
-  const harmful = namesIn(harmfulEdits)
-  const drawChange = (): boolean => {
-    if (choices.chance(0.08) && scenario.deployRevert()) return true
-    if (choices.chance(0.55) && scenario.deployHarmless(harmless, choices.pick([1, 1, 2, 3]))) return true
-    if (!scenario.deployHarmful(harmful, choices.chance(0.3) ? harmless : [])) return scenario.deployHarmless(harmless)
-    const isRestarted = choices.chance(0.25)
-    if (isRestarted) scenario.restart()
-    if (choices.chance(isRestarted ? 0.7 : 0.2)) scenario.runJob()
-    if (choices.chance(0.35)) scenario.deployHarmless(harmless)
-    if (choices.chance(0.3)) scenario.failInstance()
-    scenario.deployRepair(choices.pick(['revert', 'fix']))
-    return true
-  }
-  while (steps.filter(({ type }) => type === 'commit').length <= commits) {
-    while (choices.chance(0.55)) scenario.drawEvent()
-    if (!drawChange()) throw new Error(`no edit that matches ${pattern} applies to the repository`)
-  }
-  return steps
 }

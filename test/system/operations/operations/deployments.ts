@@ -1,5 +1,5 @@
 // @requires rsync
-// The job of docs/deploy-from-git.md, for one machine.
+// The copy and the wait of a deployment, for one machine.
 import {
   areRunningServersCurrent,
   expectedProblems,

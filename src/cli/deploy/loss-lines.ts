@@ -1,0 +1,40 @@
+import { hostList, type Loss } from '../../config/index.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
+import { printable } from '../../lib/text/printable.js'
+import { shellWord } from '../../lib/text/shell-word.js'
+
+const maxListed = 20
+
+/** The flags that let a commit remove these names. */
+export const allowingFlags = (losses: readonly Loss[]): readonly string[] =>
+  losses.map(({ name }) => `-allow-removal=${shellWord(name)}`)
+
+/** Names what would leave DNS, the files that declare it, and the ways to go on. */
+export function lossLines(losses: readonly Loss[]): string {
+  const listed = losses.slice(0, maxListed)
+  const lines = listed.flatMap(loss => [
+    `Stopped: ${loss.name} would leave DNS. ${causeOf(loss)}`,
+    ...(loss.isPermanent ? [] : [`  ${adviceFor(loss)}`]),
+  ])
+  if (losses.length > maxListed)
+    lines.push(`Another ${losses.length - maxListed} names would leave DNS; -format=json lists them.`)
+  const trailer = `Allow-Removal: ${listed.map(({ name }) => name).join(', ')}`
+  lines.push(
+    `  If that is intended, pass ${allowingFlags(listed).join(' ')}, or end the commit message with the line "${trailer}".`,
+  )
+  return lines.map(line => `${printable(line)}\n`).join('')
+}
+
+function causeOf({ name, hosts, origin, isPermanent }: Loss): string {
+  const where = `${hostList(hosts)}${origin === '' ? '' : ` (${origin})`}`
+  if (name.endsWith('.query'))
+    return `After the change on ${where}, that query would be gone or find no healthy instance.`
+  return `The commit takes it away from ${where}, and no other instance ${isPermanent ? 'with that name is healthy' : 'serves it yet'}.`
+}
+
+function adviceFor({ gainers }: Loss): string {
+  const separately = 'add the new instances in one commit, and remove the old ones in the next'
+  if (gainers.length === 0) return `Wait until its new instances are healthy, or ${separately}.`
+  const flag = `-first=${shellWord(gainers[0] ?? '')}`
+  return `It moves to ${listAtMost(gainers, 3)}. Pass ${flag} to start there, or ${separately}. If an earlier deployment has failed, deploy its fix alone first.`
+}

@@ -1,0 +1,88 @@
+// The end of the output: which hosts run what, as text and as JSON.
+import { hostList, type Host } from '../../config/index.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { count } from '../../lib/text/count.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
+import { printable } from '../../lib/text/printable.js'
+import { shortCommit } from '../../model/revision.js'
+import { idOf } from './comparison.js'
+import type { HostState, Progress } from './progress.js'
+import type { Outcome } from './rollout.js'
+
+export interface Result {
+  readonly outcome: Outcome | 'interrupted' | 'error'
+  readonly error?: string | undefined
+  readonly rollback?: string | undefined
+}
+
+const maxNamed = 10
+const listingOrder: readonly HostState[] = [
+  'failed',
+  'copy-failed',
+  'copying',
+  'copied',
+  'verified',
+  'pending',
+  'skipped',
+]
+
+const baseOf = ({ base, revision }: Host): string => idOf(base) ?? revision
+
+export function summaryJson(
+  { commit, stages, hosts, states, losses, unverified }: Progress,
+  { outcome, error, rollback }: Result,
+) {
+  const bases = new Map(hosts.map(host => [host.name, baseOf(host)]))
+  return {
+    Commit: commit,
+    Outcome: outcome,
+    ...(error !== undefined && { Error: error }),
+    Stages: stages,
+    Hosts: [...states].map(([Name, State]) => ({ Name, Base: bases.get(Name) ?? '', State })),
+    LostNames: losses.map(({ name, origin, hosts }) => ({
+      Name: name,
+      Origin: origin,
+      Hosts: hosts.map(host => host.name),
+    })),
+    Unverified: unverified,
+    Rollback: rollback ?? '',
+  }
+}
+
+export function passedLine({ commit, states, unverified }: Progress): string {
+  const inState = (wanted: HostState) => [...states].filter(([, state]) => state === wanted).map(([name]) => name)
+  const skipped = inState('skipped')
+  const notes = [
+    ...(skipped.length === 0 ? [] : [` Skipped: ${printable(listAtMost(skipped, maxNamed))}.`]),
+    ...(unverified.length === 0 ? [] : [' It may have broken what is listed as unverified.']),
+  ]
+  return `Deployed ${shortCommit(commit)} to ${count(inState('verified').length, 'host')}.${notes.join('')}\n`
+}
+
+/** One line for each group of hosts that are in the same state. */
+export function hostLines({ commit, hosts, states }: Progress): string {
+  const describe = (host: Host): string => stateText(states.get(host.name), host, shortCommit(commit))
+  const rank = ({ name }: Host): number => listingOrder.indexOf(states.get(name) ?? 'pending')
+  const sorted = hosts.toSorted((a, b) => rank(a) - rank(b))
+  const lines = [...grouped(sorted, describe)].map(([text, same]) => `  ${printable(`${text}: ${hostList(same)}`)}\n`)
+  return `\nHosts\n${lines.join('')}`
+}
+
+function stateText(state: HostState | undefined, host: Host, commit: string): string {
+  const base = idOf(host.base) === undefined ? host.revision || 'no known revision' : shortCommit(baseOf(host))
+  switch (state) {
+    case 'verified':
+      return `${commit}, verified`
+    case 'failed':
+      return `${commit}, failed`
+    case 'copied':
+      return `${commit}, not verified`
+    case 'copying':
+    case 'copy-failed':
+      return `${base}, and perhaps some files of ${commit}`
+    case 'skipped':
+      return `${base}, skipped`
+    default:
+      return `${base}, unchanged`
+  }
+}

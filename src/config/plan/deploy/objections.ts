@@ -1,0 +1,83 @@
+// What must stop a deployment before its first copy, apart from lost names, and what the user should know about it.
+import { grouped } from '../../../lib/data/grouped.js'
+import { listAtMost } from '../../../lib/text/list-at-most.js'
+import { shortCommit } from '../../../model/revision.js'
+import type { Diagnostic } from '../../types.js'
+import type { Host, HostSelection } from './types.js'
+
+export type Objection = Pick<Diagnostic, 'severity' | 'message' | 'hint'>
+
+/** Maximum hosts that a message names. */
+const maxNamed = 10
+
+export const hostList = (hosts: readonly Pick<Host, 'name'>[]): string =>
+  listAtMost(
+    hosts.map(({ name }) => name),
+    maxNamed,
+  )
+
+interface Context {
+  readonly isFirst: boolean
+  readonly isCommitGiven: boolean
+}
+
+/** Hosts with the same objection share a message. */
+export function objectionsTo(
+  hosts: readonly Host[],
+  { first, skipped }: HostSelection,
+  isCommitGiven: boolean,
+): readonly Objection[] {
+  const all = hosts.flatMap(host => {
+    const context = { isFirst: first.includes(host.name), isCommitGiven }
+    const objection = skipped.includes(host.name) ? toSkipping(host) : (toAgent(host, context) ?? toBase(host, context))
+    return objection === undefined ? [] : { name: host.name, objection }
+  })
+  return [...grouped(all, ({ objection }) => objection.message).values()].flatMap(same =>
+    same.slice(0, 1).map(({ objection }) => ({ ...objection, message: `${hostList(same)}: ${objection.message}` })),
+  )
+}
+
+const error = (message: string, hint: string): Objection => ({ severity: 'error', message, hint })
+const warning = (message: string): Objection => ({ severity: 'warning', message })
+
+function toSkipping({ isAlive, isServer, changes, trouble }: Host): Objection | undefined {
+  if (isAlive && isServer && changes.changesData)
+    return error(
+      'a running server cannot be skipped, because the commit changes its declared data',
+      'the servers apply declared data only if all of them have the same files; deploy to this server too, or stop it',
+    )
+  if (trouble === undefined || trouble === 'incomplete') return undefined
+  return warning('skipped, although an earlier deployment has failed there, so the same error may reach another host')
+}
+
+function toAgent({ absence }: Host, { isFirst }: Context): Objection | undefined {
+  if (absence === undefined) return undefined
+  if (isFirst) return warning(`${absence}; it gets the commit anyway, and the names that it removes there go unseen`)
+  return error(absence, 'leave a host out with -skip=NAME, or copy the commit to it anyway with -first=NAME')
+}
+
+function toBase(
+  { base, isBeforeIncomplete, revision }: Host,
+  { isFirst, isCommitGiven }: Context,
+): Objection | undefined {
+  const unseen = 'so the names that the commit removes there go unseen'
+  if (base === 'none')
+    return warning(
+      `${revision === '' ? 'no revision runs yet' : `the revision ${JSON.stringify(revision)} is no commit ID`}, ${unseen}`,
+    )
+  if (base === 'missing') {
+    const message = `the running commit ${shortCommit(revision)} is not in this clone, and could not be fetched from origin`
+    return isFirst
+      ? warning(`${message}, ${unseen}`)
+      : error(
+          message,
+          'fetch or push that commit; if it is gone for good, name these hosts with -first, which accepts patterns',
+        )
+  }
+  if (!base.isContained && !isCommitGiven)
+    return error(
+      `HEAD does not contain the running commit ${shortCommit(base.id)}, so it would undo that deployment`,
+      'pull or merge that commit; to undo it on purpose, name the commit to deploy, as in "muster deploy HEAD"',
+    )
+  return isBeforeIncomplete ? warning(`the files of the running commit are missing or invalid, ${unseen}`) : undefined
+}

@@ -1,0 +1,69 @@
+import t from 'tap'
+import { basesOf, selectHosts, type Host } from '../../../../src/config/index.js'
+import { base, decide, type Situation } from './support.js'
+
+const diverged = { base: { ...base, isContained: false } }
+
+t.test('a host that cannot be deployed to safely stops the deployment, unless the user has named it', async t => {
+  const table: readonly (readonly [Partial<Host>, Situation, RegExp])[] = [
+    [{}, {}, /^$/],
+    [{ absence: 'it is down' }, {}, /^error s: it is down$/],
+    [{ absence: 'it is down' }, { first: ['s'] }, /^warning s: it is down; it gets the commit anyway/],
+    [{ absence: 'it is down', isAlive: false }, { skipped: ['s'] }, /^$/],
+    [{ absence: 'it is down' }, { first: ['a'], isRepair: true }, /^$/],
+    [{}, { skipped: ['s'] }, /^error s: a running server cannot be skipped/],
+    [{ isServer: false, trouble: 'failed' }, { skipped: ['s'] }, /^warning s: skipped, although/],
+    [{ base: 'none', revision: '' }, {}, /^warning s: no revision runs yet, so the names .* go unseen$/],
+    [{ base: 'none', revision: '--all' }, {}, /^warning s: the revision "--all" is no commit ID/],
+    [{ base: 'missing' }, {}, /^error s: the running commit a{10} is not in this clone/],
+    [{ base: 'missing' }, { first: ['s'] }, /^warning s: the running commit/],
+    [diverged, {}, /^error s: HEAD does not contain/],
+    [diverged, { first: ['s'] }, /^error s: HEAD does not contain/],
+    [diverged, { isCommitGiven: true }, /^$/],
+    [{ isBeforeIncomplete: true }, {}, /^warning s: the files of the running commit are missing or invalid/],
+    [{}, { allowedRemovals: ['web', 'wbe'] }, /^warning -allow-removal: no host declares a name that matches "wbe"$/],
+  ]
+  for (const [s, situation, expected] of table) {
+    const { objections } = decide({ a: 'web', s: '> data' }, { ...situation, fields: { s } })
+    t.match(
+      objections.map(({ severity, message }) => `${severity} ${message}`).join('\n'),
+      expected,
+      JSON.stringify([s, situation]),
+    )
+  }
+})
+
+t.test('-first and -skip accept patterns, and reject what they cannot mean', async t => {
+  const hosts = ['db', 'Web-1', 'web-2']
+  t.strictSame(selectHosts(hosts, { first: ['web-2', 'WEB-*'], skip: ['d?'] }), {
+    first: ['web-2', 'Web-1'],
+    skipped: ['db'],
+  })
+  const table: readonly [string[], string[], string[], { message: RegExp; hint?: RegExp }][] = [
+    [hosts, ['wbe-2'], [], { message: /-first: no directory/, hint: /"web-2"/ }],
+    [hosts, [], ['db,web-2'], { message: /-skip: no directory/, hint: /repeat -skip/ }],
+    [hosts, ['db'], ['d*'], { message: /both name db/ }],
+    [hosts, [], ['*'], { message: /leaves no host/ }],
+    [['a*', 'b'], [], [], { message: /has \* or \?/ }],
+    [['a', 'A'], [], [], { message: /the same node/ }],
+  ]
+  for (const [names, first, skip, error] of table) t.throws(() => selectHosts(names, { first, skip }), error)
+})
+
+t.test('a base has the trailers that it lacks, and is unfinished while a host runs the restored files', async t => {
+  const commits = new Map(
+    Object.entries({
+      first: { parents: ['root'], message: 'Allow-Removal: old' },
+      bad: { parents: ['first'], message: 'Squash\n\n* One\n\nallow-removal: a, v*.b\n\n* Not Allow-Removal: c\n' },
+      side: { parents: ['root'], message: 'Allow-Removal: side' },
+      revert: { parents: ['bad'], message: '' },
+    }),
+  )
+  const history = { commits, hasSameFiles: (id: string) => id === 'first' }
+  t.strictSame(Object.fromEntries(basesOf('revert', ['first', 'bad', 'side'], history)), {
+    first: { id: 'first', isContained: true, isUnfinished: false, allowedRemovals: ['a', 'v*.b'] },
+    bad: { id: 'bad', isContained: true, isUnfinished: true, allowedRemovals: [] },
+    side: { id: 'side', isContained: false, isUnfinished: false, allowedRemovals: ['a', 'v*.b', 'old'] },
+  })
+  t.equal(basesOf('revert', ['bad'], history).get('bad')?.isUnfinished, false, 'every host has received it')
+})

@@ -1,0 +1,98 @@
+import t from 'tap'
+import { decide, type Fleet, type Situation } from './support.js'
+
+const failed = { trouble: 'failed' } as const
+const onData = { trouble: 'failed-on-data' } as const
+const edited = { a: '> ~x', b: '> ~x', c: '> ~x', d: '> ~x' }
+
+const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situation, stages: string])[] = [
+  ['each change reaches one host first', edited, {}, 'a | b c d'],
+  ['each host of -first goes alone, in the given order', edited, { first: ['d', 'b'] }, 'd | b | a | c'],
+  ['a skipped host is no canary', edited, { skipped: ['a'] }, 'b | c d'],
+  [
+    'a host with a failed commit goes first, although it has no change',
+    { ...edited, c: '' },
+    { fields: { c: failed } },
+    'c | a | b d',
+  ],
+  ['the hosts with a failed commit have a canary too', edited, { fields: { c: failed, d: failed } }, 'c | d | a | b'],
+  [
+    'a failure precedes an incomplete copy',
+    edited,
+    { fields: { b: { trouble: 'incomplete' }, d: failed } },
+    'd | b | a | c',
+  ],
+  ['the remaining hosts get new canaries', edited, { done: ['a'] }, 'b | c d'],
+  ['stages that are given stay', edited, { done: ['a'], stages: [['b', 'c', 'd']] }, 'b c d'],
+  ['a host gains a service before another loses it', { a: 'web >', b: '> web' }, {}, 'b | a'],
+  ['a host gains a tag before another loses it', { a: 'db:main > db', b: 'db > db:main' }, {}, 'b | a'],
+  ['a query follows the instances that it selects', { a: '> new', s: 'q=old > q=new', z: 'old' }, {}, 'a | s z'],
+  [
+    'a query precedes the removal of its old instances',
+    { a: 'old >', b: 'new', s: 'q=old > q=new ~x' },
+    {},
+    's | a | b',
+  ],
+  [
+    'servers with changed data move together under -first',
+    { a: '', s1: '> data', s2: '> data' },
+    { first: ['s2'] },
+    's1 s2 | a',
+  ],
+  [
+    'and together with one that has failed',
+    { a: '> ~x', s1: '> data ~x', s2: '> data ~x' },
+    { fields: { s2: failed } },
+    's1 s2 | a',
+  ],
+  [
+    'servers whose files are unknown move together',
+    { s1: '> ~x', s2: '> ~x' },
+    { fields: { s1: { ...failed, isUnapplied: true }, s2: { ...failed, isUnapplied: true } } },
+    's1 s2',
+  ],
+  [
+    'the fix for a key precedes the template that fails',
+    { a: '', b: '', s: '> data ~x' },
+    { fields: { a: onData } },
+    's | a | b',
+  ],
+  [
+    'but not if the server may get that failure',
+    { a: '', s: '> data ~template_t' },
+    { fields: { a: onData } },
+    'a | s',
+  ],
+  ['nor if a check has failed too', { a: '', b: '', s: '> data' }, { fields: { a: onData, b: failed } }, 'a b | s'],
+  ['a repair copies only to the hosts of -first', edited, { first: ['c', 'b'], isRepair: true }, 'c b'],
+]
+
+for (const [title, fleet, situation, expected] of cases)
+  t.test(title, async t => {
+    const { stages } = decide(fleet, situation)
+    t.equal(stages.map(stage => stage.join(' ')).join(' | '), expected)
+  })
+
+t.test(
+  'a stage is split if it has more than ten hosts and a quarter of the fleet, but not between servers',
+  async t => {
+    const sizes = (count: number) =>
+      decide(Object.fromEntries(Array.from({ length: count }, (_, i) => [`h${i}`, '> ~x']))).stages.map(
+        ({ length }) => length,
+      )
+    t.strictSame(
+      [sizes(11), sizes(12), sizes(500)],
+      [
+        [1, 10],
+        [1, 10, 1],
+        [1, 125, 125, 125, 124],
+      ],
+    )
+    const fleet = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [`h${i}`, '> ~x']))
+    const { stages } = decide({ ...fleet, s1: '> data ~x', s2: '> data ~x' })
+    t.strictSame(
+      stages.map(stage => stage.filter(host => host.startsWith('s')).length),
+      [0, 2, 0],
+    )
+  },
+)
