@@ -47,6 +47,7 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
     { done: ['b'], status: { b: 'critical' } },
     'web',
   ],
+  ['nor in the same stage', { a: 'web >', b: '> web' }, { stages: [['a', 'b']] }, '(web)'],
   ['nor before the new one has it', { a: 'web >', b: '> web' }, { fields: { a: { trouble: 'failed' } } }, '(web)'],
   [
     'a tag cannot move to a critical instance',
