@@ -10,7 +10,7 @@ import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
 import { byService } from '../../model/catalog/by-service.js'
 import type { ServeCritical } from '../../model/catalog/serve-critical.js'
-import type { FleetStatus } from '../../model/fleet-status.js'
+import { unmetTexts, type FleetStatus } from '../../model/fleet-status.js'
 import { withShortCommits } from '../../model/revision.js'
 import type { ApiClient, ApiQuery } from '../api/client.js'
 import { isTransient } from '../api/is-transient.js'
@@ -18,13 +18,16 @@ import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
 import { waitForStatus } from '../status/wait.js'
-import { hostStatus, pendingEvidence, type Member, type Portion } from './host-status.js'
+import { hostStatus, isEmptyRevision, pendingEvidence, type Member, type Portion } from './host-status.js'
 
 /** Each list of the status holds 1,000 entries, and one host can have 16 in each. */
 const hostsPerRequest = 50
 const parallelReads = 8
 const requestTimeoutMs = 10_000
 const retryMs = 500
+const firstPollMs = 100
+/** How long an agent may take to report an empty `REVISION`, in ms. */
+const reportDelayMs = 3000
 
 const gateConditions = { 'settled': 'true', 'ignore-earlier-failures': 'true' }
 
@@ -99,6 +102,23 @@ export class Cluster {
     }
   }
 
+  /**
+   * Waits briefly until an agent reports that its `REVISION` is empty. A busy agent could otherwise miss that a copy
+   * has started, and blame it for an earlier failure. An error ends the wait, since the gate reports it.
+   */
+  async untilCopyIsReported(host: string): Promise<void> {
+    const { client, signal } = this.#deps
+    const poll = async (limited: AbortSignal): Promise<void> => {
+      for (let delay = firstPollMs; ; delay *= 1.5) {
+        await pause(commandClock, delay, limited)
+        const { Unmet } = await requestStatus(client, { node: host, ...gateConditions }, limited)
+        if (Unmet.some(isEmptyRevision)) return
+      }
+    }
+    await withTimeout(signal, reportDelayMs, poll).catch(() => undefined)
+    signal.throwIfAborted()
+  }
+
   /** Waits as `muster status -wait` does. Yields the last status of each portion of the hosts. */
   async *gate(
     hosts: readonly string[],
@@ -108,7 +128,8 @@ export class Cluster {
     const { client, io, signal } = this.#deps
     const deadline = commandClock.monotonic() + waitMs
     const err = (text: string): void => {
-      io.err(withShortCommits(text))
+      // The agent has not reported the second copy yet, which is no cause for alarm.
+      if (!text.startsWith('Waiting: ') || !text.includes(unmetTexts.emptyRevision)) io.err(withShortCommits(text))
     }
     for (const node of chunks(hosts, hostsPerRequest)) {
       const request = (limited: AbortSignal) => requestStatus(client, { node, revision, ...gateConditions }, limited)

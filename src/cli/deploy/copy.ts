@@ -33,6 +33,8 @@ export interface CopyDeps {
   readonly directory: string
   readonly options: DeployOptions
   readonly io: Pick<Io, 'env' | 'cwd'>
+  /** Is awaited between the two copies. */
+  readonly beforeRevision: (host: string) => Promise<void>
 }
 
 export interface CopyFailure {
@@ -82,9 +84,10 @@ export async function copyTo(host: string, deps: CopyDeps, signal: AbortSignal):
   }
   try {
     await writeFiles(source, checkout.filesOf(host), ({ id }) => trees.contentOf(id), signal)
-    return (
-      (await copy('', [...delays, 'common', `hosts/${host}`])) ?? (await copy(`${checkout.commit}\n`, [revisionFile]))
-    )
+    const failure = await copy('', [...delays, 'common', `hosts/${host}`])
+    if (failure !== undefined) return failure
+    await deps.beforeRevision(host)
+    return await copy(`${checkout.commit}\n`, [revisionFile])
   } finally {
     await fs.promises.rm(work, { recursive: true, force: true })
   }

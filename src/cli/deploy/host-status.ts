@@ -38,6 +38,9 @@ type About = Pick<AgentGroup, 'Nodes'>
 const namesAny = ({ Nodes }: About, hosts: readonly string[]): boolean =>
   Nodes.some(node => hosts.some(host => sameName(host, node)))
 
+export const isEmptyRevision = ({ Code, Message }: AgentGroup): boolean =>
+  Code === 'revision' && Message.includes(unmetTexts.emptyRevision)
+
 /** The status of a server includes the external nodes that it declares. */
 const namesExternalNode = ({ Nodes }: About, { hosts }: Portion): boolean =>
   Nodes.some(node => !namesAny({ Nodes: [node] }, hosts))
@@ -49,7 +52,7 @@ export function hostStatus(host: string, portion: Portion, member: Member | unde
   const unmet = status.Unmet.filter(isAbout)
   const revision = status.Revisions.find(one => isAbout(one) && isDirectoryOf(host, one.Directory))?.Revision ?? ''
   const unapplied = unmet.find(({ Code }) => Code === 'revision')
-  const isIncomplete = unapplied?.Message.includes(unmetTexts.emptyRevision) === true
+  const isIncomplete = unmet.some(isEmptyRevision)
   const suspects = status.Unmet.filter(
     one => suspectCodes.includes(one.Code) && (isAbout(one) || (isServer && namesExternalNode(one, portion))),
   )

@@ -53,7 +53,7 @@ export class Rollout {
       if (lock === undefined) return 'planned'
       const [stage = [], ...later] = stages
       progress.print(`Stage ${started + 1} of ${progress.stages.length}\n`)
-      if (!(await lock.whileConfirmed(() => this.#copy(stage)))) return 'failed'
+      if (!(await lock.whileConfirmed(() => this.#copy(stage, cluster)))) return 'failed'
       const verdict = await this.#verify(cluster, stage)
       if (verdict === 'failed') return verdict
       done.push(...stage)
@@ -92,7 +92,7 @@ export class Rollout {
       .map(({ Name }) => Name)
     for (const name of others) progress.states.set(name, 'no-directory')
     if (others.length > 0)
-      progress.note(`Left alone, because hosts has no directory for them: ${listAtMost(others, 10)}`)
+      progress.note(`Left alone, because the commit has no file in hosts/NAME for them: ${listAtMost(others, 10)}`)
   }
 
   /** Returns the remaining stages, or why the deployment stops. */
@@ -112,10 +112,14 @@ export class Rollout {
     return 'would-lose-names'
   }
 
-  /** After a failure, the running copies end, and no other starts. Resolves with whether all have succeeded. */
-  async #copy(hosts: readonly string[]): Promise<boolean> {
+  /**
+   * After a failure, the running copies end, and no other starts. Resolves with whether all have succeeded.
+   * @param cluster undefined if the agents cannot report
+   */
+  async #copy(hosts: readonly string[], cluster?: Cluster): Promise<boolean> {
     const { progress, commit, directory, options, io, signal } = this.#deps
-    const deps = { checkout: commit.checkout, trees: commit.trees, directory, options, io }
+    const beforeRevision = async (host: string): Promise<void> => cluster?.untilCopyIsReported(host)
+    const deps = { checkout: commit.checkout, trees: commit.trees, directory, options, io, beforeRevision }
     const errors: unknown[] = []
     let hasFailed = false
     const remind = (): void => {

@@ -76,6 +76,13 @@ void t.test('a deployment to one machine', async t => {
     t.match(await cli('kv', 'get', 'muster/deploy/.lock'), { code: 1 }, 'the lock is gone')
   })
 
+  await t.test('the second copy starts once the agent has seen the first', async t => {
+    // The agent is stopped during the first copy, and for half a second afterwards.
+    const stall = `[ -s "$MUSTER_SOURCE/hosts/server1/REVISION" ] || { kill -STOP ${agent.child.pid}; (sleep 0.5; touch ../resumed; kill -CONT ${agent.child.pid}) & }`
+    t.match(await deploy(`-copy=${stall}; ls .. >> ../listings; ${copy}`), { code: 0 })
+    t.match(workspace.read('listings'), /resumed/)
+  })
+
   await t.test('the error names the rules that a token lacks', async t => {
     const reader = await tokenWith('reader', rules.replaceAll(/.*"write".*/g, ''))
     const both = 'session "server1" { policy = "write" } key "muster/deploy/.lock" { policy = "write" }'

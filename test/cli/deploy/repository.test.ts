@@ -17,26 +17,28 @@ const threeHosts = {
 async function start(t: Test, files: Files = threeHosts) {
   const workspace = new Workspace(t)
   const revisions = new Map<string, string>()
+  const isBetweenCopies = (): boolean => /\?node=[^&]*&settled/.test(requests.at(-1) ?? '')
   const status = () => ({
     body: {
       State: 'ok',
       Agents: { Unknown: [] },
       Revisions: [...revisions].map(([host, Revision]) => ({ Revision, Directory: `/d/hosts/${host}`, Nodes: [host] })),
-      Unmet: [],
+      Unmet: isBetweenCopies() ? [{ Code: 'revision', Message: 'REVISION is missing, empty or invalid' }] : [],
       Unverified: [],
       Problems: [],
     },
   })
   const lock = { Key: 'k', Session: 's', Flags: 'flags', Value: null, LockIndex: 1, CreateIndex: 1, ModifyIndex: 1 }
   const key = kvPath('muster/deploy/.lock')
-  const instances = () => ({
-    body: ['a', 'b', 'c'].map(Node => ({ Node: { Node }, Service: { ID: 'web', Service: 'web' }, Checks: [] })),
+  const instances = (ID: string, nodes: string[]) => ({
+    body: nodes.map(Node => ({ Node: { Node }, Service: { ID, Service: ID }, Checks: [] })),
   })
   const { port, requests } = await startApiStub(t, {
     'GET /v1/status/fleet': status,
     'GET /v1/agent/members': { body: [{ Name: 'extra', Status: 1, Tags: {} }] },
     'GET /v1/agent/config/settings': { body: [] },
-    'GET /v1/health/service/web': instances,
+    'GET /v1/health/service/web': instances('web', ['a', 'b', 'c']),
+    'GET /v1/health/service/cart': instances('cart', ['a', 'b']),
     'PUT /v1/session/create': { body: { ID: 's' } },
     'PUT /v1/session/renew/s': {},
     'PUT /v1/session/destroy/s': {},
@@ -90,7 +92,7 @@ t.test('each host is compared with the commit that it runs, whichever clone depl
   workspace.write({ 'repo/hosts/c/web.json': 'invalid' })
   t.match(await deploy(['-dry-run'], { clone: 'repo/hosts' }), {
     code: 0,
-    err: /not committed.*no directory for them: extra/s,
+    err: /not committed.*no file in hosts\/NAME for them: extra/s,
   })
 })
 
