@@ -21,7 +21,7 @@ import { assertInstalled } from './programs.js'
 import { Progress } from './progress.js'
 import { rollbackCommand } from './rollback.js'
 import { maxPatienceMs, Rollout, type Outcome } from './rollout.js'
-import { hostLines, passedLine, summaryJson, type Result } from './summary.js'
+import { hostLines, nextStep, passedLine, summaryJson, type Result } from './summary.js'
 
 const exitCodes: Readonly<Record<Result['outcome'], number>> = {
   'passed': 0,
@@ -161,10 +161,9 @@ async function printRollback(context: Context, progress: Progress, signal: Abort
   progress.print(hostLines(progress))
   const rollback = await rollbackCommand(context, progress, signal)
   const token = context.flags.values.has('token') ? ', with your -token' : ''
+  const advice = `\nNothing is rolled back. ${nextStep(progress)}`
   progress.print(
-    rollback === undefined
-      ? '\nNothing is rolled back. No host is known to run another commit, so deploy a fix.\n'
-      : `\nNothing is rolled back. Deploy a fix, or roll back${token}:\n  ${printableLines(rollback)}\n`,
+    rollback === undefined ? `${advice}.\n` : `${advice}, or roll back${token}:\n  ${printableLines(rollback)}\n`,
   )
   return rollback
 }

@@ -16,11 +16,10 @@ export function lossLines(losses: readonly Loss[]): string {
     `Stopped: ${loss.name} would leave DNS. ${causeOf(loss)}`,
     ...(loss.isPermanent ? [] : [`  ${adviceFor(loss)}`]),
   ])
-  if (losses.length > maxListed)
-    lines.push(`Another ${losses.length - maxListed} names would leave DNS; -format=json lists them.`)
-  const trailer = `Allow-Removal: ${listed.map(({ name }) => name).join(', ')}`
+  if (losses.length > maxListed) lines.push(`Another ${losses.length - maxListed} names would leave DNS.`)
+  const trailer = `Allow-Removal: ${losses.map(({ name }) => name).join(', ')}`
   lines.push(
-    `  If that is intended, pass ${allowingFlags(listed).join(' ')}, or end the commit message with the line "${trailer}".`,
+    `  If that is intended, pass ${allowingFlags(losses).join(' ')}, or end the commit message with the line "${trailer}".`,
   )
   return lines.map(line => `${printable(line)}\n`).join('')
 }
@@ -32,9 +31,11 @@ function causeOf({ name, hosts, origin, isPermanent }: Loss): string {
   return `The commit takes it away from ${where}, and no other instance ${isPermanent ? 'with that name is healthy' : 'serves it yet'}.`
 }
 
-function adviceFor({ gainers }: Loss): string {
+function adviceFor({ gainers, starter }: Loss): string {
   const separately = 'add the new instances in one commit, and remove the old ones in the next'
   if (gainers.length === 0) return `Wait until its new instances are healthy, or ${separately}.`
-  const flag = `-first=${shellWord(gainers[0] ?? '')}`
+  if (starter === undefined)
+    return `It moves to ${listAtMost(gainers, 3)}, which cannot go first either; ${separately}.`
+  const flag = `-first=${shellWord(starter)}`
   return `It moves to ${listAtMost(gainers, 3)}. Pass ${flag} to start there, or ${separately}. If an earlier deployment has failed, deploy its fix alone first.`
 }

@@ -4,6 +4,7 @@ import { sameData } from '../../lib/data/plain-data.js'
 import { capitalized } from '../../lib/text/capitalized.js'
 import { count } from '../../lib/text/count.js'
 import { withHint } from '../../lib/text/hint.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable, printableLines } from '../../lib/text/printable.js'
 import type { AgentGroup, FleetStatus } from '../../model/fleet-status.js'
 import { shortCommit, withShortCommits } from '../../model/revision.js'
@@ -123,7 +124,9 @@ export class Progress {
     )
     const blamed = hosts.filter(host => named.has(host.toLowerCase()))
     for (const host of blamed.length > 0 ? blamed : hosts) this.states.set(host, 'failed')
-    this.print(`\n${withShortCommits(statusLines(status, this.#io.width, true))}`)
+    const lines = withShortCommits(statusLines(status, this.#io.width, true))
+    this.print(`\nStatus of ${printable(listAtMost(hosts, 3))}:\n${lines}`)
+    if (Unmet.some(({ Code }) => Code === 'check')) this.print('"muster explain SERVICE" shows why a check fails.\n')
   }
 }
 

@@ -1,7 +1,5 @@
 // Builds the command that undoes a deployment which has stopped halfway.
 import { decideDeployment, hostsMatching, servicesAtRisk, type Host, type HostStatus } from '../../config/index.js'
-import { commandClock } from '../../lib/async/clock.js'
-import { pause } from '../../lib/async/pause.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
@@ -12,9 +10,6 @@ import { compareHosts, idOf, withCommit, type OpenCommit } from './comparison.js
 import type { Context } from './context.js'
 import { allowingFlags } from './loss-lines.js'
 import { isTouched, type Progress } from './progress.js'
-
-/** How long an agent may take to report that a failed copy has emptied its `REVISION`, in ms. */
-const reportDelayMs = 2000
 
 /** The flags that say how to reach the agent and the machines. A token is a secret, and so is left out. */
 const repeatedFlags = [
@@ -27,16 +22,30 @@ const repeatedFlags = [
 
 const flag = (name: string, value: string): string => `-${name}=${shellWord(value)}`
 
-/** Returns the most common base other than the deployed commit. Hosts in trouble count only if no other has one. */
-export function rollbackBase(hosts: readonly Pick<Host, 'base' | 'trouble'>[], commit: string): string | undefined {
-  const mostCommon = (some: typeof hosts): string | undefined => {
-    const ids = some.flatMap(({ base }) => idOf(base) ?? []).filter(id => id !== commit)
-    return [...grouped(ids, id => id)].sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
-  }
-  return mostCommon(hosts.filter(({ trouble }) => trouble === undefined)) ?? mostCommon(hosts)
+/** Returns the most common base other than the deployed commit, unless a deployment of that base has failed. */
+export function rollbackBase(
+  hosts: readonly Pick<Host, 'base' | 'trouble' | 'isUnapplied'>[],
+  commit: string,
+): string | undefined {
+  const mostCommon = (some: typeof hosts): string | undefined =>
+    [
+      ...grouped(
+        some.flatMap(({ base }) => idOf(base) ?? []),
+        id => id,
+      ),
+    ].sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
+  // Such a run is a rollback itself, and the later commits are what it undoes.
+  const isRestoring = mostCommon(hosts) === commit
+  const candidates = hosts.filter(
+    ({ base }) => typeof base === 'object' && base.id !== commit && (base.isContained || !isRestoring),
+  )
+  return (
+    mostCommon(candidates.filter(({ trouble }) => trouble === undefined))
+    ?? mostCommon(candidates.filter(({ isUnapplied }) => isUnapplied))
+  )
 }
 
-/** Returns undefined if no host has run another commit. */
+/** Returns undefined if there is no commit to go back to. */
 export async function rollbackCommand(
   context: Context,
   progress: Progress,
@@ -71,21 +80,19 @@ async function neededFlags(
   const { client, io, options } = context
   const { hosts: names } = commit.checkout
   const stateOf = (name: string) => progress.states.get(name)
-  if (names.some(name => stateOf(name) === 'copy-failed')) await pause(commandClock, reportDelayMs, signal)
   const cluster = new Cluster({ client, io, signal, patienceMs: 0 })
+  await Promise.all(
+    names.filter(name => stateOf(name) === 'copy-failed').map(name => cluster.untilCopyIsReported(name)),
+  )
   const survey = await cluster.survey(names, [])
   const patterns = options.skip.filter(pattern => hostsMatching(names, pattern).length > 0)
   const skippedBefore = patterns.flatMap(pattern => hostsMatching(names, pattern))
   /** The rollback would fail at such a host, and has nothing to undo there. */
   const isOutOfReach = ([name, { absence, revision, isUnapplied }]: readonly [string, HostStatus]): boolean => {
     if (!isTouched(stateOf(name))) return absence !== undefined
+    if (stateOf(name) !== 'copy-failed') return false
     // Only rsync is known to empty REVISION together with its other changes.
-    return (
-      stateOf(name) === 'copy-failed'
-      && options.copy === undefined
-      && !isUnapplied
-      && revision === commit.checkout.commit
-    )
+    return absence !== undefined || (options.copy === undefined && !isUnapplied && revision !== progress.commit)
   }
   const others = [...survey.hosts].filter(([name]) => !skippedBefore.includes(name))
   const unreachable = others.filter(isOutOfReach).map(([name]) => name)
@@ -94,14 +101,14 @@ async function neededFlags(
   const down = others
     .filter(([name, { absence }]) => absence !== undefined && !skipped.includes(name))
     .map(([name]) => name)
-  // A host that has just received the commit may not report it yet.
-  const hasCommit = (name: string): boolean => ['copied', 'failed', 'verified'].includes(stateOf(name) ?? '')
-  const statuses = new Map(
-    [...survey.hosts].map(([name, status]) => [
-      name,
-      hasCommit(name) ? { ...status, revision: progress.commit } : status,
-    ]),
-  )
+  const expected = (name: string, status: HostStatus): HostStatus => {
+    // It may soon stop reporting, and then no longer shows that the rollback undoes an unfinished deployment.
+    if (skips.includes(name)) return { ...status, revision: '' }
+    // A host that has just received the commit may not report it yet.
+    const hasCommit = ['copied', 'failed', 'verified'].includes(stateOf(name) ?? '')
+    return hasCommit ? { ...status, revision: progress.commit } : status
+  }
+  const statuses = new Map([...survey.hosts].map(([name, status]) => [name, expected(name, status)]))
   const hosts = await compareHosts(commit, statuses, names, () => undefined)
   const live = await cluster.liveServices(servicesAtRisk(hosts))
   const { losses } = decideDeployment({
@@ -113,13 +120,13 @@ async function neededFlags(
     allowedRemovals: [],
     done: [],
   })
-  const gainers = losses.filter(({ isPermanent }) => !isPermanent).flatMap(({ gainers }) => gainers.slice(0, 1))
+  const starters = losses.flatMap(({ starter }) => starter ?? [])
   const missing = hosts
     .filter(({ name, base }) => base === 'missing' && !skipped.includes(name))
     .map(({ name }) => name)
   return [
     ...[...patterns, ...skips].map(name => flag('skip', name)),
-    ...[...new Set([...gainers, ...down, ...missing])].map(name => flag('first', name)),
+    ...[...new Set([...starters, ...down, ...missing])].map(name => flag('first', name)),
     ...allowingFlags(losses.filter(({ isPermanent }) => isPermanent)),
   ]
 }

@@ -59,6 +59,14 @@ export function passedLine({ commit, states, unverified }: Progress): string {
   return `Deployed ${shortCommit(commit)} to ${count(inState('verified').length, 'host')}.${notes.join('')}\n`
 }
 
+/** Says how to go on after a deployment that has stopped halfway. */
+export function nextStep({ states, losses }: Progress): string {
+  const all = [...states.values()]
+  if (all.includes('failed') || losses.length > 0) return 'Deploy a fix'
+  if (all.includes('copy-failed')) return 'Run the command again, with -skip=NAME if a host stays down'
+  return 'Run the command again to go on'
+}
+
 /** One line for each group of hosts that are in the same state. */
 export function hostLines({ commit, hosts, states }: Progress): string {
   const describe = (host: Host): string => stateText(states.get(host.name), host, shortCommit(commit))
@@ -79,7 +87,7 @@ function stateText(state: HostState | undefined, host: Host, commit: string): st
       return `${commit}, not verified`
     case 'copying':
     case 'copy-failed':
-      return `${base}, and perhaps some files of ${commit}`
+      return base === commit ? `${base}, not verified` : `${base}, and perhaps some files of ${commit}`
     case 'skipped':
       return `${base}, skipped`
     default:

@@ -211,6 +211,14 @@ t.test('a commit that cannot be copied, or is invalid on any host, exits with 1'
   t.strictSame(requests, [])
 })
 
+t.test('the rollback skips a host that no copy has reached, and does not rely on its report', async t => {
+  const { workspace, first, deploy } = await start(t)
+  await workspace.commit({ 'common/cart.json': { service: { name: 'cart' } } })
+  workspace.write({ 'bin/rsync': '#!/bin/sh\ncase "$*" in *@c:*) exit 12;; esac\n' })
+  const { out } = await deploy(['-format=json'], { env: { RSYNC_RSH: 'unused' } })
+  t.match(JSON.parse(out), { Rollback: `muster deploy ${first} -skip=c -allow-removal=cart` })
+})
+
 t.test('a missing program is named', async t => {
   const { workspace, deploy } = await start(t)
   const env = { PATH: workspace.path('bin') }

@@ -1,9 +1,10 @@
+import { memoize } from '../../../lib/data/memoize.js'
 import { matchesWildcard } from '../../../lib/text/wildcard.js'
 import { stageConflicts } from '../stages/conflicts.js'
 import type { Stages } from '../stages/stages.js'
 import { instanceNames, lower } from './declared-names.js'
 import { lostNames, type LostName } from './lost-names.js'
-import { objectionsTo, type Objection } from './objections.js'
+import { objectionsTo, toUnevenData, type Objection } from './objections.js'
 import { orderHosts } from './order.js'
 import type { Host, HostSelection, LiveServices } from './types.js'
 
@@ -28,6 +29,8 @@ export interface Loss extends LostName {
   readonly isPermanent: boolean
   /** The hosts that lack the commit, and would get an instance with that name. */
   readonly gainers: readonly string[]
+  /** The first of those, unless it would take a name away itself if it went first. */
+  readonly starter: string | undefined
 }
 
 export interface Decision {
@@ -57,17 +60,19 @@ export function decideDeployment(facts: DeploymentFacts): Decision {
     remaining.filter(({ name }) => stages[0]?.includes(name)),
     false,
   )
+  const canStart = memoize((host: Host) => lostBy([host], false).every(isAllowed))
   const isFirstStage = done.length === 0
   const losses = [
     ...(isFirstStage ? overall : []),
     ...inStage.filter(({ name }) => !isFirstStage || !overall.some(one => one.name === name)),
   ]
     .filter(loss => !isAllowed(loss))
-    .map(loss => ({
-      ...loss,
-      isPermanent: overall.some(({ name }) => name === loss.name || name === loss.service),
-      gainers: gainersOf(loss.name, remaining),
-    }))
+    .map(loss => {
+      const isPermanent = overall.some(({ name }) => name === loss.name || name === loss.service)
+      const gainers = gainersOf(loss.name, remaining)
+      const starter = isPermanent ? undefined : gainers.slice(0, 1).find(canStart)
+      return { ...loss, isPermanent, gainers: gainers.map(({ name }) => name), starter: starter?.name }
+    })
   if (!isFirstStage) return { objections: [], stages, losses }
   const conflicts = stageConflicts(
     remaining.map(({ changes }) => changes),
@@ -75,7 +80,7 @@ export function decideDeployment(facts: DeploymentFacts): Decision {
   )
   const objections = [
     ...objectionsTo(concerned, facts, facts.isCommitGiven),
-    ...(isRepair ? [] : conflicts),
+    ...(isRepair ? [] : [...toUnevenData(hosts), ...conflicts]),
     ...unusedAllowances(facts),
   ]
   return { objections, stages, losses }
@@ -90,10 +95,8 @@ const namesIn = (declared: Host['before']): readonly string[] => [
   ...(declared?.queries.keys() ?? []),
 ]
 
-const gainersOf = (name: string, hosts: readonly Host[]): readonly string[] =>
-  hosts
-    .filter(({ before, after }) => instanceNames(after).has(name) && !instanceNames(before).has(name))
-    .map(host => host.name)
+const gainersOf = (name: string, hosts: readonly Host[]): readonly Host[] =>
+  hosts.filter(({ before, after }) => instanceNames(after).has(name) && !instanceNames(before).has(name))
 
 /** Every host that takes a name away must allow that, so that the trailers which one host has missed do not count. */
 function removalTest({ hosts, allowedRemovals }: DeploymentFacts): (loss: LostName) => boolean {

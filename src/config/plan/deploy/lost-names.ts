@@ -105,7 +105,8 @@ class Search {
         ({ before, after }) => !sameData(before?.queries.get(name)?.query, after.queries.get(name)?.query),
       )
       const hosts = this.#takersOfQuery(declared, later.get(name), editors)
-      return hosts.length === 0 ? [] : { name, hosts, origin: declared.origin }
+      const { origin } = hosts[0]?.before?.queries.get(name) ?? declared
+      return hosts.length === 0 ? [] : { name, hosts, origin }
     })
   }
 

@@ -38,7 +38,26 @@ export function objectionsTo(
 }
 
 const error = (message: string, hint: string): Objection => ({ severity: 'error', message, hint })
-const warning = (message: string): Objection => ({ severity: 'warning', message })
+const warning = (message: string, hint?: string): Objection => ({
+  severity: 'warning',
+  message,
+  ...(hint !== undefined && { hint }),
+})
+
+/** The servers apply an edit of declared data only once all of them have it. */
+export function toUnevenData(hosts: readonly Host[]): readonly Objection[] {
+  const servers = hosts.filter(({ isServer, isAlive }) => isServer && isAlive)
+  const changed = servers.filter(({ changes }) => changes.changesData)
+  const unchanged = servers.filter(one => !changed.includes(one))
+  const isComparable = servers.every(({ revision, isUnapplied }) => revision === servers[0]?.revision && !isUnapplied)
+  if (!isComparable || changed.length === 0 || unchanged.length === 0) return []
+  return [
+    warning(
+      `the commit changes the declared data of ${hostList(changed)}, but not of ${hostList(unchanged)}`,
+      'give all servers the same files, or the change will not take effect',
+    ),
+  ]
+}
 
 function toSkipping({ isAlive, isServer, changes, trouble }: Host): Objection | undefined {
   if (isAlive && isServer && changes.changesData)
@@ -52,12 +71,16 @@ function toSkipping({ isAlive, isServer, changes, trouble }: Host): Objection | 
 
 function toAgent({ absence }: Host, { isFirst }: Context): Objection | undefined {
   if (absence === undefined) return undefined
-  if (isFirst) return warning(`${absence}; it gets the commit anyway, and the names that it removes there go unseen`)
+  if (isFirst)
+    return warning(
+      `${absence}; it gets the commit anyway, and the names that it removes there go unseen`,
+      'start the agent once the commit is copied',
+    )
   return error(absence, 'leave a host out with -skip=NAME, or copy the commit to it anyway with -first=NAME')
 }
 
 function toBase(
-  { base, isBeforeIncomplete, revision }: Host,
+  { base, isBeforeIncomplete, revision, trouble }: Host,
   { isFirst, isCommitGiven }: Context,
 ): Objection | undefined {
   const unseen = 'so the names that the commit removes there go unseen'
@@ -71,13 +94,15 @@ function toBase(
       ? warning(`${message}, ${unseen}`)
       : error(
           message,
-          'fetch or push that commit; if it is gone for good, name these hosts with -first, which accepts patterns',
+          'whoever has deployed that commit must push it; if it is gone for good, name these hosts with -first, which accepts patterns',
         )
   }
   if (!base.isContained && !isCommitGiven)
     return error(
       `HEAD does not contain the running commit ${shortCommit(base.id)}, so it would undo that deployment`,
-      'pull or merge that commit; to undo it on purpose, name the commit to deploy, as in "muster deploy HEAD"',
+      trouble === 'failed'
+        ? 'that deployment has failed; to replace it, name the commit to deploy, as in "muster deploy HEAD"'
+        : 'pull or merge that commit; to undo it on purpose, name the commit to deploy, as in "muster deploy HEAD"',
     )
   return isBeforeIncomplete ? warning(`the files of the running commit are missing or invalid, ${unseen}`) : undefined
 }

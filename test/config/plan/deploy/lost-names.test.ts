@@ -87,7 +87,8 @@ for (const [title, fleet, situation, expected] of cases)
 
 t.test('a loss names its hosts, its file and the hosts to which it moves', async t => {
   const { losses } = decide({ a: 'web >', b: '> web' }, { first: ['a'] })
-  t.match(losses, [{ hosts: [{ name: 'a' }], origin: 'hosts/a/a.json:1', gainers: ['b'] }])
+  t.match(losses, [{ hosts: [{ name: 'a' }], origin: 'hosts/a/a.json:1', gainers: ['b'], starter: 'b' }])
+  t.matchStrict(decide({ a: 'x > y', b: 'y > x' }).losses, [{ gainers: ['b'], starter: undefined }])
 })
 
 const instance = (service: string) => fc.constantFrom('', '', service, `${service}:t`, `${service}#2`)

@@ -33,6 +33,13 @@ t.test('a host that cannot be deployed to safely stops the deployment, unless th
   }
 })
 
+t.test('a change of declared data on only some servers gets a warning, unless the others are ahead', async t => {
+  const messages = (situation: Situation) =>
+    decide({ a: '', s1: '> data', s2: '' }, situation).objections.map(({ message }) => message)
+  t.strictSame(messages({}), ['the commit changes the declared data of s1, but not of s2'])
+  t.strictSame(messages({ fields: { s2: { revision: 'b' } } }), [])
+})
+
 t.test('-first and -skip accept patterns, and reject what they cannot mean', async t => {
   const hosts = ['db', 'Web-1', 'web-2']
   t.strictSame(selectHosts(hosts, { first: ['web-2', 'WEB-*'], skip: ['d?'] }), {
