@@ -40,8 +40,8 @@ export function awaitsExternalChecks({ isRerunDue, checks }: GateState): boolean
 }
 
 function afterLoad(before: GateState, { now, revisions, firstChangeAt = now }: EventOf<'loaded'>): GateState {
-  const checks = startsCopy(before, revisions) ? blamedFailures(before.checks, firstChangeAt) : before.checks
-  const state = { ...before, checks, loaded: revisions, pending: allSteps, changedAt: now, isSettled: false }
+  const copying = startsCopy(before, revisions) ? withCopy(before, firstChangeAt) : before
+  const state = { ...copying, loaded: revisions, pending: allSteps, changedAt: now, isSettled: false }
   const arrivals = arrivalsIn(before, revisions)
   if (arrivals.length === 0) return state
   const { deployment } = before
@@ -55,6 +55,13 @@ function afterLoad(before: GateState, { now, revisions, firstChangeAt = now }: E
     isRerunDue: true,
   }
 }
+
+/** A copy ends a deployment that has stalled. Its files may unblock that one, which must not blame any more checks. */
+const withCopy = (state: GateState, startedAt: number): GateState => ({
+  ...state,
+  checks: blamedFailures(state.checks, startedAt),
+  deployment: state.deployment.phase === 'applying' ? { phase: 'none' } : state.deployment,
+})
 
 function afterObservation(before: GateState, { readings, observation }: EventOf<'observed'>): GateState {
   if (observation === undefined) return { ...before, readings, areChecksRunning: false }

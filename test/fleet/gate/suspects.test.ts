@@ -105,6 +105,8 @@ const table = [
   ['polled', 'pass empty restart fail write revision fail', 'holds failed'],
   ['polled', 'pass empty pass apply fail write revision fail', 'holds failed'],
   ['polled', 'pass empty fail return fail', 'holds failed'],
+  ['polled', 'pass arrive stall pass fail empty apply revision fail', 'failed-earlier'],
+  ['polled', 'pass arrive stall fail empty apply revision fail', 'holds failed'],
   ['polled', 'pass empty return', 'holds not-run'],
   ['polled', 'pass empty revision pass fail', 'failed-earlier'],
   ['polled', 'pass fail empty write revision fail', 'failed-earlier'],
