@@ -25,6 +25,7 @@ export const unknownStatus: HostStatus = {
   revision: '',
   isUnapplied: false,
   trouble: undefined,
+  mayFailOnData: false,
 }
 
 /** The fleet status for some hosts, with the conditions of `-ignore-earlier-failures`. */
@@ -37,6 +38,9 @@ type About = Pick<AgentGroup, 'Nodes'>
 
 const namesAny = ({ Nodes }: About, hosts: readonly string[]): boolean =>
   Nodes.some(node => hosts.some(host => sameName(host, node)))
+
+const isAboutData = ({ Code }: AgentGroup): boolean => dataCodes.includes(Code)
+const hasNotRun = ({ Message }: AgentGroup): boolean => Message.endsWith(unmetTexts.notRun)
 
 export const isEmptyRevision = ({ Code, Message }: AgentGroup): boolean =>
   Code === 'revision' && Message.includes(unmetTexts.emptyRevision)
@@ -57,22 +61,21 @@ export function hostStatus(host: string, portion: Portion, member: Member | unde
     one => suspectCodes.includes(one.Code) && (isAbout(one) || (isServer && namesExternalNode(one, portion))),
   )
   const problems = status.Problems.filter(one => isAbout(one) && one.AffectsFiles)
-  // A template can fail after its revision has started to run.
-  const hasFailed =
-    suspects.length > 0
-    || (unapplied !== undefined && !isIncomplete)
-    || problems.some(({ Code }) => dataCodes.includes(Code))
-  const causes = [...suspects, ...problems]
-  const failure =
-    causes.length > 0 && causes.every(({ Code }) => dataCodes.includes(Code)) ? 'failed-on-data' : 'failed'
-  const otherTrouble = isIncomplete ? 'incomplete' : undefined
+  const failures = suspects.filter(one => !hasNotRun(one))
+  const causes = [...failures, ...problems]
+  const troubles = [
+    ['failed', failures.length > 0 || (unapplied !== undefined && !isIncomplete)],
+    ['incomplete', isIncomplete || suspects.length > 0],
+    ['template', problems.some(isAboutData)],
+  ] as const
   return {
     absence: absenceOf(host, status, unmet, isAbout),
     isAlive: member !== undefined && isAlive(member),
     isServer,
     revision,
     isUnapplied: unapplied !== undefined,
-    trouble: hasFailed ? failure : otherTrouble,
+    trouble: troubles.find(([, applies]) => applies)?.[0],
+    mayFailOnData: causes.length > 0 && causes.every(isAboutData),
   }
 }
 
@@ -95,8 +98,12 @@ const isDirectoryOf = (host: string, directory: string): boolean =>
   `/${directory.replaceAll('\\', '/').replace(/\/+$/, '')}`.toLowerCase().endsWith(`/hosts/${host.toLowerCase()}`)
 
 /** Returns what will soon show whether one of the hosts is in trouble, as after a restart of its agent. */
-export const pendingEvidence = (portion: Portion, hosts: readonly string[]): AgentGroup | undefined =>
-  [
-    ...portion.status.Agents.Unknown.filter(({ Code }) => passingAbsences.includes(Code)),
-    ...portion.status.Unmet.filter(({ Message }) => Message.endsWith(unmetTexts.notRun)),
-  ].find(group => namesAny(group, hosts) || namesExternalNode(group, portion))
+export function pendingEvidence(portion: Portion, hosts: readonly string[]): AgentGroup | undefined {
+  const { Agents, Unmet } = portion.status
+  // An agent runs its checks again only once its revision is applied.
+  const applied = hosts.filter(host => !Unmet.some(one => one.Code === 'revision' && namesAny(one, [host])))
+  return (
+    Agents.Unknown.find(one => passingAbsences.includes(one.Code) && namesAny(one, hosts))
+    ?? Unmet.find(one => hasNotRun(one) && (namesAny(one, applied) || namesExternalNode(one, portion)))
+  )
+}

@@ -41,7 +41,7 @@ export function rollbackBase(
   )
   return (
     mostCommon(candidates.filter(({ trouble }) => trouble === undefined))
-    ?? mostCommon(candidates.filter(({ isUnapplied }) => isUnapplied))
+    ?? mostCommon(candidates.filter(({ trouble, isUnapplied }) => trouble !== 'failed' || isUnapplied))
   )
 }
 

@@ -30,10 +30,19 @@ t.test('the status shows the base of a host, and what an earlier deployment has 
     [runs(''), [], { trouble: 'incomplete', isUnapplied: true }],
     [{ ...runs(''), ...suspect({}) }, [], { trouble: 'failed' }],
     [suspect({}), [], { trouble: 'failed' }],
-    [suspect({ state: 'not-run' }), [], { trouble: 'failed' }, true],
-    [{}, ['template-failed'], { trouble: 'failed-on-data' }],
-    [{ ...runs('def'), ...suspect({ kind: 'watch' }) }, ['template-waiting'], { trouble: 'failed-on-data' }],
-    [suspect({}), ['template-failed'], { trouble: /^failed$/ }],
+    [suspect({ state: 'not-run' }), [], { trouble: 'incomplete' }, true],
+    [
+      { ...runs('def'), ...suspect({ state: 'not-run' }) },
+      ['template-failed'],
+      { trouble: 'failed', mayFailOnData: true },
+    ],
+    [{}, ['template-failed'], { trouble: 'template', mayFailOnData: true }],
+    [
+      { ...runs('def'), ...suspect({ kind: 'watch' }) },
+      ['template-waiting'],
+      { trouble: 'failed', mayFailOnData: true },
+    ],
+    [suspect({}), ['template-failed'], { trouble: 'failed', mayFailOnData: false }],
   ]
   for (const [report, codes, expected, isPending = false] of table) {
     deploy(
@@ -67,7 +76,7 @@ t.test('a suspect check of an external node counts for the servers', async t => 
   t.strictSame(await troubles(), [undefined, 'failed', undefined])
   deploy('web', {})
   deploy('s1', { external: suspect({ node: 'rds', state: 'not-run' }).own })
-  t.strictSame(await troubles(), ['failed', undefined, ['rds']])
+  t.strictSame(await troubles(), ['incomplete', undefined, ['rds']])
 })
 
 t.test('the status shows why an agent cannot report on a deployment', async t => {

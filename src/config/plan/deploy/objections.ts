@@ -65,7 +65,7 @@ function toSkipping({ isAlive, isServer, changes, trouble }: Host): Objection | 
       'a running server cannot be skipped, because the commit changes its declared data',
       'the servers apply declared data only if all of them have the same files; deploy to this server too, or stop it',
     )
-  if (trouble === undefined || trouble === 'incomplete') return undefined
+  if (trouble !== 'failed') return undefined
   return warning('skipped, although an earlier deployment has failed there, so the same error may reach another host')
 }
 

@@ -12,7 +12,7 @@ import type { Host } from './types.js'
 const stageLimit = { hosts: 10, share: 0.25 }
 
 /** The groups that follow the hosts of `-first`, in order. The planner divides each of them. */
-const groups = ['data-fix', 'failed', 'incomplete', 'others'] as const
+const groups = ['data-fix', 'failed', 'incomplete', 'template', 'others'] as const
 
 /**
  * Returns the stages for the hosts that lack the commit. Those that an earlier deployment has left in trouble come
@@ -21,9 +21,7 @@ const groups = ['data-fix', 'failed', 'incomplete', 'others'] as const
 export function orderHosts(hosts: readonly Host[], first: readonly string[], fleetSize: number): Stages {
   const rankOfGroup = (group: (typeof groups)[number]): number => first.length + groups.indexOf(group)
   const ownRank = ({ name, trouble }: Host): number =>
-    first.includes(name)
-      ? first.indexOf(name)
-      : rankOfGroup(trouble === 'failed-on-data' ? 'failed' : (trouble ?? 'others'))
+    first.includes(name) ? first.indexOf(name) : rankOfGroup(trouble ?? 'others')
   const servers = hosts.filter(movesWithData)
   const dataRank = Math.min(...servers.map(ownRank), mayFixData(hosts, servers) ? rankOfGroup('data-fix') : Infinity)
   const ranked = grouped(hosts, host => (movesWithData(host) ? dataRank : ownRank(host)))
@@ -45,11 +43,10 @@ const movesWithData = ({ changes, isServer, isUnapplied }: Host): boolean =>
  * commit changes none of their own templates and watches, since it then cannot bring them that failure.
  */
 function mayFixData(hosts: readonly Host[], servers: readonly Host[]): boolean {
-  const troubles = hosts.flatMap(({ trouble }) => trouble ?? [])
   const readsData = (change: string): boolean => /^(?:template|watch) /.test(change)
   return (
-    troubles.includes('failed-on-data')
-    && !troubles.includes('failed')
+    hosts.some(({ mayFailOnData }) => mayFailOnData)
+    && hosts.every(({ trouble, mayFailOnData }) => trouble !== 'failed' || mayFailOnData)
     && !servers.some(({ changes }) => changes.edits.some(readsData))
   )
 }

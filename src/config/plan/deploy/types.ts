@@ -24,10 +24,12 @@ export interface HostStatus {
   /** Whether `REVISION` differs from that, so that it is unknown which files the host has. */
   readonly isUnapplied: boolean
   /**
-   * What an earlier deployment has left. `failed-on-data` is a failure of only templates and watches, which declared
-   * data may have caused. `incomplete` is a copy that has not ended.
+   * What an earlier deployment has left. `incomplete` is a copy that has not ended, or whose checks have not run.
+   * `template` has failed after its revision was applied, because of a key or only because a server was away.
    */
-  readonly trouble: 'failed' | 'failed-on-data' | 'incomplete' | undefined
+  readonly trouble: 'failed' | 'incomplete' | 'template' | undefined
+  /** Whether only templates and watches fail, which declared data may have caused. */
+  readonly mayFailOnData: boolean
 }
 
 /** A directory in `hosts`, compared with the base of its machine. */

@@ -2,7 +2,7 @@ import t from 'tap'
 import { decide, type Fleet, type Situation } from './support.js'
 
 const failed = { trouble: 'failed' } as const
-const onData = { trouble: 'failed-on-data' } as const
+const onData = { trouble: 'failed', mayFailOnData: true } as const
 const edited = { a: '> ~x', b: '> ~x', c: '> ~x', d: '> ~x' }
 
 const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situation, stages: string])[] = [
@@ -21,6 +21,12 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
     edited,
     { fields: { b: { trouble: 'incomplete' }, d: failed } },
     'd | b | a | c',
+  ],
+  [
+    'both precede a template that may only have lost its server',
+    edited,
+    { fields: { a: { trouble: 'template', mayFailOnData: true }, c: { trouble: 'incomplete' }, d: failed } },
+    'd | c | a | b',
   ],
   ['the remaining hosts get new canaries', edited, { done: ['a'] }, 'b | c d'],
   ['stages that are given stay', edited, { done: ['a'], stages: [['b', 'c', 'd']] }, 'b c d'],

@@ -74,6 +74,7 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
     revision: base.id,
     isUnapplied: false,
     trouble: undefined,
+    mayFailOnData: false,
     ...fields,
   }
 }
