@@ -1,44 +1,14 @@
-import { once } from 'node:events'
 import fs from 'node:fs'
 import http from 'node:http'
 import net from 'node:net'
 import path from 'node:path'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { requestReadiness } from '../../src/cli/api/readiness.js'
 import { commands } from '../../src/cli/commands.js'
 import { clientOf } from '../support/api-client.js'
 import { commandLine } from '../support/command-line.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
-
-async function listen(t: Test, server: net.Server): Promise<number> {
-  const sockets: net.Socket[] = []
-  server.on('connection', socket => sockets.push(socket.on('error', () => undefined)))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  t.teardown(() => {
-    for (const socket of sockets) socket.destroy()
-    server.close()
-  })
-  return (server.address() as net.AddressInfo).port
-}
-
-const always = (status: number, body: string, headers = {}) =>
-  http.createServer((_, response) => response.writeHead(status, headers).end(body))
-
-const programs: Readonly<Record<string, () => net.Server>> = {
-  'a page': () => always(200, '<html>shop</html>', { 'Content-Type': 'text/html' }),
-  'an object': () => always(200, '{}'),
-  'an array': () => always(200, '[]'),
-  'null': () => always(200, 'null'),
-  'true': () => always(200, 'true'),
-  'a string': () => always(200, '"ok"'),
-  'an empty body': () => always(200, ''),
-  'status 204': () => always(204, ''),
-  'status 404': () => always(404, '<html>not found</html>'),
-  'a redirect': () => always(302, '', { Location: '/login' }),
-  'status 403': () => always(403, '{}'),
-  'status 500': () => always(500, 'null'),
-  'another protocol': () => net.createServer(socket => socket.resume().end('SSH-2.0-OpenSSH_9.2\r\n')),
-}
+import { always, expectedMessage, listen, programs } from './other-programs.js'
 
 const id = '10000000-0000-4000-8000-000000000001'
 const snapshot = path.resolve('test/fixtures/formats/0.4.0-format-2/catalog.snap')
@@ -77,11 +47,14 @@ t.test('every command that needs an agent fails with a message if another progra
   fs.mkdirSync(path.join(cwd, 'keys'))
   fs.writeFileSync(path.join(cwd, 'keys/a'), 'a')
   const loaded = await Promise.all(commands.map(async ({ name, load }) => ({ name, ...(await load()).command })))
-  const names = loaded.filter(({ flags }) => flags.some(({ name }) => name === 'http-addr')).map(({ name }) => name)
+  const names = loaded
+    // It requires a repository. test/cli/deploy/repository.test.ts covers it.
+    .filter(({ name }) => name !== 'deploy')
+    .filter(({ flags }) => flags.some(({ name }) => name === 'http-addr'))
+    .map(({ name }) => name)
   for (const [what, create] of Object.entries(programs)) {
     const port = await listen(t, create())
-    // A proxy in front of an agent also sends error statuses, so those are shown as they are.
-    const message = /^status (403|500)$/.test(what) ? /./ : /is not a muster or Consul agent/
+    const message = expectedMessage(what)
     const wrong: string[] = []
     for (const name of names) {
       const args = argumentsOf(`127.0.0.1:${port}`).flatMap(([command, words]) => (command.test(name) ? words : []))

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import t, { type Test } from 'tap'
 import { kvPath } from '../../../src/cli/kv/keys.js'
 import { startApiStub } from '../../support/api-stub.js'
+import { expectedMessage, listen, programs } from '../other-programs.js'
 import { localCopy, Workspace, type Files } from './support.js'
 
 const web = (port: number) => ({ service: { name: 'web', port } })
@@ -254,4 +255,19 @@ t.test('after a failed copy, the running copies end and no other starts', async 
     requests.some(request => request.includes('revision=')),
     'it waits for no host',
   )
+})
+
+void t.test('nothing is copied if another program has the port of the agent', async t => {
+  const workspace = new Workspace(t)
+  await workspace.commit(threeHosts)
+  for (const [what, create] of Object.entries(programs)) {
+    const port = await listen(t, create())
+    for (const flags of [[], ['-dry-run']])
+      t.match(
+        await workspace.deploy(port, [localCopy, '-wait=1s', ...flags]),
+        { code: 1, err: expectedMessage(what) },
+        what,
+      )
+  }
+  t.equal(workspace.read('copies'), undefined)
 })

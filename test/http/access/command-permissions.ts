@@ -19,6 +19,8 @@ export const free = [
   'check',
   'check-config',
   'completion',
+  // Requires a repository. test/cli/deploy/agent.test.ts covers its permissions.
+  'deploy',
   // Compares versions only if it may read the agent's version.
   'doctor',
   // Takes no token. test/system/packaging/production.long.test.ts covers who may repeat it.
