@@ -21,6 +21,7 @@ import { Reloader, type ReloadScope, type InitialLoad, type NamedFiles } from '.
 import { Reconciler } from './reconcile/reconciler.js'
 import { restoreRecords } from './reconcile/record-store.js'
 import { DockerSource } from './sources/docker/source.js'
+import { ContainerPermissions, type AgentAcl } from './sources/docker/permissions.js'
 import type { DockerEngine } from './sources/docker/engine.js'
 import type { watchDirectory } from './sources/files/directory-watch.js'
 import { OverrideGuard } from './sources/files/override-guard.js'
@@ -43,6 +44,8 @@ export interface AgentDependencies {
   readonly readsAnyName: boolean
   /** For alias checks that target other nodes. */
   readonly watchNode: WatchNode
+  /** Undefined if ACLs are disabled. */
+  readonly acl?: AgentAcl | undefined
   /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
   readonly target: SyncTarget
   readonly tokens: AgentEntryTokens
@@ -73,6 +76,7 @@ export interface AgentComponents {
   /** State persisted by the previous agent process. */
   readonly restored: Restored
   readonly aliases: AgentAliasSource
+  readonly containers: ContainerPermissions | undefined
   readonly runner: CheckRunner
   readonly tagChecks: TagChecks
   readonly states: CheckStates
@@ -109,16 +113,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const checkChanges = new CheckChanges(local)
   const restored = persistence.restore()
   const health = new HealthState(local, service => reconciling.sync.publishedStatus(service))
-  const tokens = new EntryTokens(local, deps.tokens)
-  const tokenOf = (checkId: string): string => tokens.check(checkId)
-  const aliases = new AgentAliasSource({
-    node: settings.nodeName,
-    local,
-    health,
-    watchNode: deps.watchNode,
-    tokenOf,
-    clock,
-  })
+  const { aliases, containers } = createAliases(deps, { local, health }, () => reloader.settings)
   const createRunner: CreateRunner = (report, onRun) =>
     deps.createRunner({
       clock,
@@ -151,6 +146,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     health,
     restored,
     aliases,
+    containers,
     runner,
     tagChecks,
     states,
@@ -159,6 +155,20 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     firstFailures,
     ...reconciling,
   }
+}
+
+/** Creates the source of alias checks, and what limits the aliases of containers. */
+function createAliases(
+  { settings: { nodeName }, acl, tokens, watchNode, clock }: AgentDependencies,
+  { local, health }: Pick<AgentComponents, 'local' | 'health'>,
+  settings: () => Settings,
+): Pick<AgentComponents, 'aliases' | 'containers'> {
+  const token = (): string => settings().sources.docker.token || tokens.default
+  const containers = acl && new ContainerPermissions({ acl, local, nodeName, token, clock })
+  const entryTokens = new EntryTokens(local, tokens)
+  const tokenOf = (checkId: string): string => entryTokens.check(checkId)
+  const aliases = new AgentAliasSource({ node: nodeName, local, health, watchNode, tokenOf, containers, clock })
+  return { aliases, containers }
 }
 
 /** Creates the runner of the checks that decide about health, and the one of `tags_from_checks`. */

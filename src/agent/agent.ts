@@ -130,6 +130,9 @@ export class Agent implements AgentApi {
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
   }
+  isDenied({ definition }: LocalService): boolean {
+    return this.#components.containers?.deniesService(definition) === true
+  }
   failingAdvisoryChecks(): readonly LocalCheck[] {
     return failingAdvisoryChecks(this.#components.local)
   }
@@ -356,6 +359,7 @@ export class Agent implements AgentApi {
       this.#components.tagChecks.close(),
     ])
     this.#components.aliases.close()
+    this.#components.containers?.close()
     this.#components.firstFailures.close()
     this.#components.overrides.close()
     await this.#deps.persistence.close()

@@ -146,7 +146,7 @@ export interface SyncDenial {
   readonly fix: string
 }
 
-/** An alias check that cannot read its target on another node. */
+/** An alias check that cannot read its target. */
 export interface AliasFailure {
   readonly checkId: string
   readonly cause: string
@@ -219,6 +219,8 @@ export interface AgentApi extends LocalReads {
   /** Like `readiness`, but also waits for the first results of `tags_from_checks` to be in the catalog. */
   settled(): Readiness
   syncDenials(): readonly SyncDenial[]
+  /** Whether the service is that of a container whose token may not register it. No lookup by name may find it. */
+  isDenied(service: LocalService): boolean
   overrides(): readonly Override[]
   /** The enabled sources that read from another program. */
   sources(): readonly SourceStatus[]

@@ -4,7 +4,7 @@ import { maxReportedEntries, type ReportedCheck, type StatusReport } from '../mo
 import type { AgentApi } from './api.js'
 import { checkData, nodeData, serviceData } from './sync/catalog-data.js'
 
-type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'health' | 'readiness'>
+type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'health' | 'readiness' | 'isDenied'>
 
 const unsynced = { created: 1, modified: 1 } as Pick<Node, 'created' | 'modified'>
 
@@ -19,7 +19,9 @@ export function localNode(agent: LocalAgent): Node | undefined {
 export function localInstances(agent: LocalAgent, name: string): readonly Instance[] {
   const node = localNode(agent)
   if (node === undefined) return []
-  const services = [...agent.services().values()].filter(({ definition }) => sameName(definition.name, name))
+  const services = [...agent.services().values()].filter(
+    service => sameName(service.definition.name, name) && !agent.isDenied(service),
+  )
   return services.map(({ definition }) => ({
     node,
     service: { ...serviceData(node.node, definition), ...unsynced },

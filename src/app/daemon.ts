@@ -183,7 +183,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     problems,
     closers,
   })
-  const { catalog } = role
+  const { catalog, callers } = role
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') {
     removeStaleTempFiles(settings.dataDir, log)
@@ -203,6 +203,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     configPaths: config.paths,
     readsAnyName: config.format !== undefined,
     watchNode: role.watchNode ?? watchCatalogNode(catalog),
+    acl: callers && { callerOf: secret => callers.of(secret), catalog: settings.server ? catalog : undefined },
     target: role.syncTarget,
     tokens,
     membership,

@@ -9,6 +9,7 @@ import {
   resolveNodeId,
   watchCatalogNode,
 } from '../../src/agent/index.js'
+import type { AgentAcl } from '../../src/agent/sources/docker/permissions.js'
 import type { NamedFiles } from '../../src/agent/sources/files/reload.js'
 import { Catalog } from '../../src/catalog/index.js'
 import { createCheckRunner, type RunnerDependencies } from '../../src/checks/index.js'
@@ -62,6 +63,8 @@ export async function startNode(
     catalog?: Catalog
     beforeStart?: (agent: Agent) => Promise<void>
     readNamedFiles?: NamedFiles
+    /** Enforces ACLs for containers. */
+    callerOf?: AgentAcl['callerOf']
     onRunner?: (deps: RunnerDependencies) => void
   } = {},
 ) {
@@ -135,6 +138,7 @@ export async function startNode(
     readsAnyName: false,
     readNamedFiles: options.readNamedFiles,
     watchNode: watchCatalogNode(catalog),
+    acl: options.callerOf && { callerOf: options.callerOf, catalog },
     target: catalogTarget(catalog),
     tokens: { agent: '', configFileServiceRegistration: '', default: '' },
     membership,

@@ -1,6 +1,8 @@
 // The causes and remedies of an alias check that cannot read its target.
 import type { AliasTarget } from '../../checks/index.js'
+import type { CheckDefinition } from '../../config/index.js'
 import { isUuid } from '../../lib/text/uuid.js'
+import { ruleFor, type AccessDenied } from '../../policy/index.js'
 import type { AliasFailure } from '../api.js'
 import { grantToToken } from '../sync/denials.js'
 import type { NodeState } from './watch-node.js'
@@ -31,5 +33,34 @@ export function deniedRead({ node, service }: AliasTarget, state: NodeState): Fa
       accessor === undefined || isUuid(node)
         ? 'give the check a "token" that has node:read on the name of that node'
         : `${grantToToken(accessor, { resource: 'node', access: 'read', name: node })}  # on a server`,
+  }
+}
+
+export const unresolvedContainerToken: Failure = {
+  cause: 'no server has resolved the token for containers yet, so the status of the check may be out of date',
+  remedy: 'fix the other problems of this agent first; the check needs a connection to a server',
+}
+
+export const invalidContainerToken: Failure = {
+  cause: 'permission denied: the token for containers is mistyped, was deleted or has expired',
+  remedy: 'set sources.docker.token to a valid token',
+}
+
+/** For an alias in a label. It shows only names that the token may know, since the output of the check repeats it. */
+export function deniedLabel({ missing, disclosed, accessor }: AccessDenied, { token }: CheckDefinition): Failure {
+  const { resource, access, isPrefix } = missing
+  const { permission, name } = disclosed
+  const lacks = `permission denied: the token for containers lacks ${permission}`
+  if (name === undefined || isPrefix || (resource !== 'node' && resource !== 'service') || access === 'list')
+    return {
+      cause: `${lacks} on the target of the alias, or the target does not exist`,
+      remedy: `correct the label; if containers may read the target, set sources.docker.token to a token that has ${permission} on its name`,
+    }
+  return {
+    cause: `${lacks} on ${JSON.stringify(name)}`,
+    remedy:
+      token === ''
+        ? `remove the label, or set sources.docker.token to a token that has ${ruleFor(missing)}`
+        : `${grantToToken(accessor, { resource, access, name })}  # on a server, if all containers may ${access} that`,
   }
 }

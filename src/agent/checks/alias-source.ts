@@ -8,6 +8,7 @@ import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
 import type { AliasFailure, HealthReads } from '../api.js'
 import type { WatchedHealth } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
+import type { ContainerPermissions } from '../sources/docker/permissions.js'
 import { deniedRead, invalidToken, noData } from './alias-failures.js'
 import type { NodeState, WatchNode } from './watch-node.js'
 
@@ -24,6 +25,8 @@ interface AliasSourceDeps {
   readonly watchNode: WatchNode
   /** Returns the token that syncs a check. */
   readonly tokenOf: (checkId: string) => string
+  /** Undefined if ACLs are disabled. */
+  readonly containers: ContainerPermissions | undefined
   readonly clock: Clock
 }
 
@@ -57,10 +60,15 @@ export class AgentAliasSource implements AliasSource {
     this.#subscription = deps.health.subscribe(change => {
       if (change.op !== 'output') this.#notify()
     })
+    deps.containers?.onChange(() => {
+      this.#notify()
+    })
   }
 
   statusOf(target: AliasTarget, checkId: string): AliasState {
     const { node, health, tokenOf } = this.#deps
+    const labelDenial = this.#deps.containers?.aliasDenial(checkId)
+    if (labelDenial !== undefined) return labelDenial === 'unknown' ? labelDenial : { error: labelDenial.cause }
     if (target.node === '' || sameName(target.node, node)) return localChecks(health, target.service)
     const token = tokenOf(checkId)
     const watched = this.#watched.get(keyOf(target.node, token)) ?? this.#watch(target.node, token)
@@ -79,6 +87,16 @@ export class AgentAliasSource implements AliasSource {
 
   /** The alias checks that cannot read their target. */
   failures(): readonly AliasFailure[] {
+    return [...(this.#deps.containers?.aliasFailures() ?? []), ...this.#watchFailures()]
+  }
+
+  close(): void {
+    this.#subscription.close()
+    this.#listeners.clear()
+    for (const { stop } of this.#watched.values()) stop.abort()
+  }
+
+  #watchFailures(): readonly AliasFailure[] {
     const now = this.#deps.clock.monotonic()
     return [...this.#watched.values()].flatMap(watched => {
       const { state, checkIds, startedAt } = watched
@@ -89,12 +107,6 @@ export class AgentAliasSource implements AliasSource {
         return failure === undefined ? [] : { checkId, ...failure }
       })
     })
-  }
-
-  close(): void {
-    this.#subscription.close()
-    this.#listeners.clear()
-    for (const { stop } of this.#watched.values()) stop.abort()
   }
 
   #watch(node: string, token: string): WatchedNode {
@@ -129,6 +141,7 @@ export class AgentAliasSource implements AliasSource {
 
   /** Returns the target of a check, unless the check no longer uses this watch. */
   #targetOf(checkId: string, { node, token }: WatchedNode): AliasTarget | undefined {
+    if (this.#deps.containers?.aliasDenial(checkId) !== undefined) return undefined
     const kind = this.#deps.local.checks().get(checkId)?.definition?.kind
     return kind?.type === 'alias' && kind.node === node && this.#deps.tokenOf(checkId) === token ? kind : undefined
   }

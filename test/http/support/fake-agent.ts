@@ -64,6 +64,9 @@ export class FakeAgentApi implements AgentApi {
   overrides(): readonly never[] {
     return []
   }
+  isDenied(): boolean {
+    return false
+  }
   syncDenials(): readonly never[] {
     return []
   }

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
+import { startEngine } from '../../support/scripted-engine.js'
 import { until } from '../../support/until.js'
 import { addMachine, asOperator, createJoinToken, read, secured, startFirstServer } from './enrolling-cluster.js'
 
@@ -81,6 +82,10 @@ void t.test('an alias on a client agent follows another node with the token that
     return (await client.api('/v1/agent/check/register', { method: 'PUT', body, headers: { 'x-consul-token': token } }))
       .status
   }
+  const engine = await startEngine(t)
+  engine.start('curious', { labels: { 'muster.name': 'web', 'muster.check.alias_node': 'c1' } })
+  client.write('docker.json', { sources: { docker: { host: engine.host, token } } })
+  await waitForCheck(client, 'service:web:curious', /^critical: .* token for containers lacks node:read on "c1"/)
   t.strictSame([await register('s2'), await register('s1')], [403, 200], 'whatever the agent has cached')
   await waitForCheck(client, 'own', /^critical: the node "s1" has no service with the ID "db1" that the token/)
   await asOperator(server, 'acl token delete', `-id=${id}`)

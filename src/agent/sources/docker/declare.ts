@@ -172,6 +172,8 @@ function define(draft: ServiceDraft, context: DeclareContext) {
   assertHarmless(definition)
   const confined = (check: CheckDefinition): CheckDefinition => ({
     ...(settings.enableScriptChecks ? check : confineCheck(check, network)),
+    // An alias counts only once the token for containers is known to be allowed to read its target.
+    ...(settings.acl.enabled && check.kind.type === 'alias' && { status: 'critical' }),
     container: container.id,
   })
   const checks = definition.checks.map(confined)

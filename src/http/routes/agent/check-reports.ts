@@ -1,6 +1,6 @@
+import { requireCheckWrite, requireServiceWrite } from '../../../agent/index.js'
 import { isDeclaredNode } from '../../../catalog/index.js'
 import { checkPermission } from '../../../policy/index.js'
-import { requireCheckWrite, requireServiceWrite } from '../../access/agent-entries.js'
 import { isOwnNode } from '../../middleware/forwarding.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -67,7 +67,7 @@ function byName(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const name = request.rest
   if (name === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing service Name', { status: 500 })
   const found = [...deps.agent.services().values()]
-    .filter(({ definition }) => definition.name === name)
+    .filter(service => service.definition.name === name && !deps.agent.isDenied(service))
     .map(service => health(deps, service))
   if (found.length === 0) {
     const why = `ServiceName ${name} Not Found`

@@ -1,18 +1,20 @@
 import { checkPermission, type AclFilter } from '../../../policy/index.js'
-import { originText, type LocalService, type ServiceRegistration } from '../../../agent/index.js'
+import {
+  originText,
+  requireAliasTargetRead,
+  requireCheckOwnerWrite,
+  requireCheckWrite,
+  requireServiceRegistration,
+  requireServiceWriteById,
+  type AliasTargets,
+  type LocalService,
+  type ServiceRegistration,
+} from '../../../agent/index.js'
 import type { Caller } from '../../../model/acl/access.js'
 import { checkFromApi, serviceFromApi } from '../../../config/index.js'
 import type { CountedReads } from '../../../lib/data/counted-map.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
-import {
-  type AliasTargets,
-  requireAliasTargetRead,
-  requireCheckWrite,
-  requireCheckOwnerWrite,
-  requireServiceWrite,
-  requireServiceWriteById,
-} from '../../access/agent-entries.js'
 import { secretOf } from '../../access/caller.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { empty, headerText, json, text, type ApiResponse } from '../../response/api-response.js'
@@ -312,14 +314,7 @@ function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistra
   // The servers do not know the local credential. Its holder could declare the service in a file instead.
   if (caller.local !== undefined && caller.local.tokenless?.allows('service', 'write', definition.name) !== true)
     definition = serviceFromApi(input, settings(), callers.configFileToken)
-  requireServiceWrite(caller, definition.name)
-  if (agent.services().has(definition.id)) requireServiceWriteById(caller, agent, definition.id)
-  // Each of the service's checks replaces any check with the same ID, which may belong to another service.
-  const { nodeName } = settings()
-  for (const check of definition.checks) {
-    if (agent.checks().has(check.id)) requireCheckWrite(caller, agent, nodeName, check.id)
-    requireAliasTargetRead(caller, check, aliasTargets(deps), definition.id)
-  }
+  requireServiceRegistration(caller, definition, aliasTargets(deps))
   const replaceExistingChecks =
     query.has('replace-existing-checks')
     && query.flag('replace-existing-checks', 'Invalid value for replace-existing-checks')

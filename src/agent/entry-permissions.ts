@@ -1,10 +1,11 @@
-import { checkPermission, denied, disclosableName, type Subject } from '../../policy/index.js'
-import type { AgentApi } from '../../agent/index.js'
-import { exactNode, type CatalogReads } from '../../catalog/index.js'
-import type { Caller } from '../../model/acl/access.js'
-import { MusterError } from '../../lib/errors.js'
-import { sameName } from '../../lib/text/same-name.js'
-import type { CheckDefinition } from '../../config/index.js'
+// Decides which of this agent's services and checks a token may write, for the API and for the labels of containers.
+import { checkPermission, denied, disclosableName, type Subject } from '../policy/index.js'
+import { exactNode, type CatalogReads } from '../catalog/index.js'
+import type { Caller } from '../model/acl/access.js'
+import { MusterError } from '../lib/errors.js'
+import { sameName } from '../lib/text/same-name.js'
+import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
+import type { LocalReads } from './api.js'
 
 /**
  * Requires write permission on a service of this agent.
@@ -25,7 +26,7 @@ export function requireServiceWrite(caller: Caller, subject: Subject, echoed?: s
  */
 export function requireCheckOwnerWrite(
   caller: Caller,
-  agent: Pick<AgentApi, 'services'>,
+  agent: Pick<LocalReads, 'services'>,
   nodeName: string,
   serviceId: string,
   by = serviceId,
@@ -44,10 +45,29 @@ export function requireCheckOwnerWrite(
 
 /** Sources for looking up the targets of alias checks, on this node and others. */
 export interface AliasTargets {
-  readonly agent: Pick<AgentApi, 'services'>
+  readonly agent: Pick<LocalReads, 'services' | 'checks'>
   /** Undefined on a client agent, whose catalog is partial. */
   readonly catalog: Pick<CatalogReads, 'nodes' | 'services'> | undefined
   readonly nodeName: string
+}
+
+/**
+ * Requires all permissions for registering a service with its checks.
+ * @throws MusterError ACL_DENIED (403)
+ */
+export function requireServiceRegistration(
+  caller: Caller,
+  { id, name, checks }: ServiceDefinition,
+  targets: AliasTargets,
+): void {
+  const { agent, nodeName } = targets
+  requireServiceWrite(caller, name)
+  if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
+  for (const check of checks) {
+    // The check replaces any check with the same ID, which may belong to another service.
+    if (agent.checks().has(check.id)) requireCheckWrite(caller, agent, nodeName, check.id)
+    requireAliasTargetRead(caller, check, targets, id)
+  }
 }
 
 /**
@@ -91,7 +111,7 @@ function requireRead(caller: Caller, resource: 'node' | 'service', found: string
  */
 export function requireCheckWrite(
   caller: Caller,
-  agent: Pick<AgentApi, 'services' | 'checks'>,
+  agent: Pick<LocalReads, 'services' | 'checks'>,
   nodeName: string,
   id: string,
 ): void {
@@ -105,7 +125,7 @@ export function requireCheckWrite(
  * Requires permission to write the service with this ID.
  * @throws MusterError ACL_DENIED (403); ACL_UNKNOWN_ENTRY (500) if the service is unknown
  */
-export function requireServiceWriteById(caller: Caller, agent: Pick<AgentApi, 'services'>, id: string): void {
+export function requireServiceWriteById(caller: Caller, agent: Pick<LocalReads, 'services'>, id: string): void {
   if (caller.unrestricted) return
   const service = agent.services().get(id)
   if (service === undefined) throw unknownEntry('service', id)

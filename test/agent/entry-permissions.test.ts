@@ -3,12 +3,12 @@ import {
   requireAliasTargetRead,
   requireCheckWrite,
   requireServiceWriteById,
-} from '../../../src/http/access/agent-entries.js'
-import { register } from '../../../src/catalog/index.js'
-import { checkFromApi, serviceFromApi } from '../../../src/config/index.js'
-import { openCatalog } from '../../catalog/samples.js'
-import { callerAllowed } from '../../support/caller.js'
-import { startWorld } from './world.js'
+} from '../../src/agent/entry-permissions.js'
+import { register } from '../../src/catalog/index.js'
+import { checkFromApi, serviceFromApi } from '../../src/config/index.js'
+import { openCatalog } from '../catalog/samples.js'
+import { callerAllowed } from '../support/caller.js'
+import { startWorld } from '../http/access/world.js'
 
 const agent = {
   services: () => new Map([['id1', { definition: { name: 'web' } }]]),
