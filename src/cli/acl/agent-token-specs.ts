@@ -3,6 +3,7 @@ import { rejectsBoundNode } from '../../compat/unbound-releases.js'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
+import { withAddedLinks } from './added-links.js'
 import { putObject } from './api.js'
 import type { Links, ApiToken } from './objects.js'
 
@@ -14,6 +15,14 @@ export interface AgentTokenSpec {
   readonly links: Links
   /** Human-readable summary of its permissions. */
   readonly summary: string
+  /** Describes the links that it takes over from the token that it replaces. */
+  readonly added: readonly string[]
+}
+
+export interface PreviousTokens {
+  /** The permissions of the token for the files, in place of the shared policy. */
+  readonly limit: Links | undefined
+  readonly replaced: (kind: AgentTokenKind) => Links | undefined
 }
 
 interface PolicySpec {
@@ -31,21 +40,18 @@ export async function agentIdentity(
   return { node: Config.NodeName, datacenter: Config.Datacenter }
 }
 
-/**
- * Returns the tokens that a node needs, after creating the policies that they link to.
- * @param limit the permissions of the token for its files, in place of the shared policy
- */
+/** Returns the tokens that a node needs, after creating the policies that they link to. */
 export async function prepareAgentTokens(
   client: ApiClient,
   node: string,
   datacenter: string,
-  limit?: Links,
+  { limit, replaced }: Partial<PreviousTokens> = {},
 ): Promise<readonly AgentTokenSpec[]> {
   const nodePolicySpec = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
   await ensurePolicy(client, filesPolicy)
   if (nodePolicySpec) await ensurePolicy(client, nodePolicySpec)
   const describe = (kind: AgentTokenKind): string => agentTokenDescription(kind, node, datacenter, 'acl agent-tokens')
-  return [
+  const usual: readonly Omit<AgentTokenSpec, 'added'>[] = [
     {
       kind: 'agent',
       description: describe('agent'),
@@ -67,7 +73,11 @@ export async function prepareAgentTokens(
       summary: 'sees all services, nodes and prepared queries',
     },
   ]
+  return usual.map(spec => ({ ...spec, ...withAddedLinks(spec.links, replaced?.(spec.kind)) }))
 }
+
+export const addedLine = ({ kind, added }: AgentTokenSpec): string =>
+  `The new ${kind} token retains what was added to the previous one: ${added.join(', ')}`
 
 function describeLimit({ ServiceIdentities }: Links): string {
   const names = (ServiceIdentities ?? []).map(({ ServiceName }) => ServiceName)

@@ -1,6 +1,7 @@
 import { rejectsBoundNode } from '../../compat/unbound-releases.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import {
+  addedLine,
   agentIdentity,
   createAgentToken,
   prepareAgentTokens,
@@ -10,7 +11,7 @@ import {
 import { deleteObject } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import type { ApiToken } from './objects.js'
-import { previousTokens, serviceLimit } from './previous-agent-tokens.js'
+import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
 interface AgentTokensOptions {
   /** Create new tokens and delete the previous ones. */
@@ -31,7 +32,7 @@ export async function agentTokensFile(
   client: ApiClient,
   node: string,
   { replace, bind, allServices }: AgentTokensOptions,
-): Promise<{ readonly file: string; readonly isBound: boolean }> {
+): Promise<{ readonly file: string; readonly isBound: boolean; readonly notes: readonly string[] }> {
   const datacenter = client.datacenter || (await agentIdentity(client)).datacenter
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
   const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
@@ -41,19 +42,25 @@ export async function agentTokensFile(
   const reusesToken =
     !replace && previousTokens(existing, 'config_file_service_registration', { node, datacenter }).length > 0
   if (allServices && reusesToken) throw aclCommandError('-all-services applies only to new tokens', 'add -replace')
-  const limit = allServices ? undefined : serviceLimit(existing, { node, datacenter })
-  for (const spec of await prepareAgentTokens(client, node, datacenter, limit)) {
+  const inherited = inheritance(existing, { node, datacenter }, allServices)
+  const notes: string[] = []
+  for (const spec of await prepareAgentTokens(client, node, datacenter, inherited)) {
     const previous = previousTokens(existing, spec.kind, { node, datacenter })
     if (replace) replaced.push(...previous)
     const [reused, ...clones] = replace ? [] : previous
     const token = reused ? await readToken(client, reused) : await createAgentToken(client, spec, binding)
+    if (reused === undefined && spec.added.length > 0) notes.push(addedLine(spec))
     retained.push(token, ...clones)
     tokens[spec.kind] = token.SecretID
   }
   const unbound = retained.filter(token => token.BoundNode === undefined)
   if (bind) for (const token of unbound) await bindToken(client, token, binding)
   for (const { AccessorID } of replaced) await deleteObject(client, `/v1/acl/token/${AccessorID}`)
-  return { file: `${JSON.stringify({ acl: { tokens } }, undefined, 2)}\n`, isBound: bind || unbound.length === 0 }
+  return {
+    file: `${JSON.stringify({ acl: { tokens } }, undefined, 2)}\n`,
+    isBound: bind || unbound.length === 0,
+    notes,
+  }
 }
 
 const readToken = (client: ApiClient, { AccessorID }: ApiToken): Promise<ApiToken> =>

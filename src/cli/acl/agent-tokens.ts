@@ -3,6 +3,7 @@ import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import {
+  addedLine,
   agentIdentity,
   createAgentToken,
   prepareAgentTokens,
@@ -10,7 +11,7 @@ import {
   type AgentTokenSpec,
 } from './agent-token-specs.js'
 import type { ApiToken } from './objects.js'
-import { previousTokens, serviceLimit } from './previous-agent-tokens.js'
+import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
 /** Output lines for each token, and whether the agent received all the tokens it needs. */
 export interface ProvisionedTokens {
@@ -34,12 +35,13 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
   const warnings = new Set<string>()
   const replaced: ApiToken[] = []
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
-  const limit = allServices ? undefined : serviceLimit(existing, agent)
-  for (const spec of await prepareAgentTokens(client, node, datacenter, limit)) {
+  const previous = inheritance(existing, agent, allServices, unmarked)
+  for (const spec of await prepareAgentTokens(client, node, datacenter, previous)) {
     const token = await createAgentToken(client, spec, binding)
     if (token.BoundNode === undefined) warnings.add(unboundWarning(node))
     const { line, isSet, warning } = await provisionToken(client, spec, token)
     lines.push(line)
+    if (isSet && spec.added.length > 0) lines.push(`      ${addedLine(spec)}`)
     isComplete &&= isSet
     if (warning !== undefined) warnings.add(warning)
     if (isSet) replaced.push(...previousTokens(existing, spec.kind, agent), ...unmarked[spec.kind])
@@ -48,7 +50,7 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
   for (const token of replaced) lines.push(await deleteReplaced(client, token))
   lines.push(
     '',
-    limit === undefined
+    previous.limit === undefined
       ? `To restrict what files may register:  muster acl policy update -name ${filesPolicy.Name} -rules ...`
       : 'To lift the limit on what its files may register, repeat this command with -all-services.',
   )

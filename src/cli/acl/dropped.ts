@@ -19,7 +19,8 @@ function droppedOf(field: string, before: unknown, after: unknown): readonly str
 const itemNames = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.map(itemName) : Object.keys(fieldsOf(value))
 
-function itemName(item: unknown): string {
+/** Names a link, or another item of a list. */
+export function itemName(item: unknown): string {
   if (!isObject(item)) return String(item)
   const { Name, ServiceName, NodeName, Datacenter, TemplateName, TemplateVariables } = item
   return [Name, ServiceName, NodeName, Datacenter, TemplateName, ...Object.values(fieldsOf(TemplateVariables))]

@@ -1,5 +1,11 @@
 import { sameName } from '../../lib/text/same-name.js'
-import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
+import {
+  agentTokenDescription,
+  agentTokenDescriptions,
+  filesPolicy,
+  type AgentTokenKind,
+} from '../../model/acl/agent-token-names.js'
+import type { PreviousTokens } from './agent-token-specs.js'
 import { aclCommandError } from './command-errors.js'
 import type { ApiToken, Links } from './objects.js'
 
@@ -15,17 +21,37 @@ export function previousTokens(
   { node, datacenter }: AgentNode,
   isSame = (a: string, b: string): boolean => a === b,
 ): readonly ApiToken[] {
-  const descriptions = (['join', 'acl agent-tokens'] as const).map(by =>
-    agentTokenDescription(kind, node, datacenter, by),
-  )
+  const descriptions = agentTokenDescriptions(kind, node, datacenter)
   return all.filter(({ Description }) => descriptions.some(one => isSame(one, Description)))
 }
 
 /**
- * The permissions of a node's token for its files if they are limited to some services, as by a join token.
+ * Returns what the new tokens of a node take over.
+ * @param allServices lifts a limit to some services
+ * @param older further tokens that are replaced, by kind
+ */
+export function inheritance(
+  all: readonly ApiToken[],
+  agent: AgentNode,
+  allServices: boolean,
+  older?: Readonly<Record<AgentTokenKind, readonly ApiToken[]>>,
+): PreviousTokens {
+  const replaced = (kind: AgentTokenKind): Links | undefined => {
+    const token = originalToken(previousTokens(all, kind, agent, sameName)) ?? originalToken(older?.[kind] ?? [])
+    return allServices && kind === 'config_file_service_registration' ? { ...token, ServiceIdentities: null } : token
+  }
+  return { limit: allServices ? undefined : serviceLimit(all, agent), replaced }
+}
+
+/** Returns the token that an agent uses. The others are clones of it, which may have other permissions. */
+const originalToken = (previous: readonly ApiToken[]): ApiToken | undefined =>
+  previous.toSorted((a, b) => a.CreateIndex - b.CreateIndex)[0]
+
+/**
+ * The service identities of a node's token for its files if it lacks the shared policy, as after a limited join token.
  * @throws MusterError if the node has enrolled, but that token is gone
  */
-export function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links | undefined {
+function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links | undefined {
   // Another spelling needs tokens of its own, but is the same node.
   const previous = previousTokens(all, 'config_file_service_registration', agent, sameName)
   const ofEnrollment = agentTokenDescription('agent', agent.node, agent.datacenter, 'join')
@@ -36,6 +62,5 @@ export function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links 
     )
   const limited = previous.find(({ Policies }) => Policies?.some(({ Name }) => Name === filesPolicy.Name) !== true)
   if (limited === undefined) return undefined
-  const { Policies = null, Roles = null, ServiceIdentities = null, TemplatedPolicies } = limited
-  return { Policies, Roles, ServiceIdentities, ...(TemplatedPolicies && { TemplatedPolicies }) }
+  return { ServiceIdentities: limited.ServiceIdentities ?? null }
 }

@@ -16,6 +16,10 @@ export const agentTokenDescription = (
   command: 'acl agent-tokens' | 'join',
 ): string => `${purposes[kind]} ${node} in ${datacenter} (muster ${command})`
 
+/** The descriptions that the token of a node can have. */
+export const agentTokenDescriptions = (kind: AgentTokenKind, node: string, datacenter: string): readonly string[] =>
+  (['join', 'acl agent-tokens'] as const).map(command => agentTokenDescription(kind, node, datacenter, command))
+
 const description = new RegExp(
   `^(?:${Object.values(purposes).join('|')}) (.+) in [\\w-]+ \\(muster acl agent-tokens\\)$`,
 )

@@ -10,6 +10,7 @@ import {
   revokeJoinToken,
   revokeMachine,
   updatePolicy,
+  updateToken,
 } from '../../../src/acl/store/index.js'
 import {
   memberAlive,
@@ -36,7 +37,7 @@ import {
   tryEnroll,
   type TestMachine,
 } from './enrollments.js'
-import { addToken, assertRejected, now, run } from './requests.js'
+import { addPolicy, addRole, addToken, assertRejected, byName, now, run, tokenRequest } from './requests.js'
 
 const dc1 = { datacenter: 'dc1', isSecondary: false }
 const fail = (catalog: Catalog, { nodeId }: TestMachine) => run(catalog, membersFailed([nodeId], hours(72)))
@@ -451,3 +452,42 @@ void t.test('an enrollment reads no list of all tokens or enrollments', async t 
     [0, 0],
   )
 })
+
+for (const [what, scope, inherits] of [
+  ['replaces a member', { node: 'web-1' }, true],
+  ['takes the name of a removed node', { node: 'web-1' }, false],
+  ['takes the name of an ephemeral node', { ephemeral: true }, false],
+] as const)
+  void t.test(`a machine that ${what} inherits ${inherits ? 'what was added to its tokens' : 'nothing'}`, async t => {
+    const { catalog } = await openCatalog(t)
+    const first = await addJoinToken(catalog, scope)
+    const previous = newMachine('web-1')
+    await tryEnroll(catalog, previous, first)
+    await addMember(catalog, previous)
+    await addPolicy(catalog, 'added')
+    await addRole(catalog, 'crew')
+    const filesToken = ({ secrets }: TestMachine) => catalog.tokens.withSecret(secrets.config_file_service_registration)
+    const links = {
+      policies: [byName('config-file-services'), byName('added')],
+      roles: [byName('crew')],
+      serviceIdentities: [{ service: 'db', datacenters: [] }],
+    }
+    const { accessor = '', description = '' } = filesToken(previous) ?? {}
+    await run(catalog, updateToken(tokenRequest({ accessor, description, ...links }), now))
+    await fail(catalog, previous)
+    // A secondary datacenter cannot delete these tokens, so they outlast the removal.
+    if (what.includes('removed'))
+      await run(catalog, revokeMachine({ ...dc1, node: 'web-1', isSecondary: true }, previous.nodeId, now))
+    const second = 'node' in scope ? await addJoinToken(catalog, { ...scope, services: ['web'] }, now + 1) : first
+    const machine = newMachine('web-1')
+    t.equal(await tryEnroll(catalog, machine, second), 'new')
+    const { policies = [], roles = [], serviceIdentities = [] } = filesToken(machine) ?? {}
+    t.strictSame(
+      [
+        ...policies.map(id => catalog.policies.get(id)?.name),
+        ...roles.map(id => catalog.roles.get(id)?.name),
+        ...serviceIdentities.map(({ service }) => service),
+      ],
+      [...(inherits ? ['added', 'crew'] : []), 'node' in scope ? 'web' : 'config-file-services'],
+    )
+  })

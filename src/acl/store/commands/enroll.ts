@@ -19,6 +19,7 @@ import {
   unknownJoinToken,
   type EnrollingMachine,
 } from './enroll-admission.js'
+import { replacedToken, withInheritedGrants } from './inherited-grants.js'
 import { writeJoinToken } from './join-token.js'
 import { policyWrites } from './policy.js'
 import { deleteTokensOfNode, vacateRecord } from './remove-machine.js'
@@ -95,18 +96,14 @@ interface TokenInput {
 /** Returns the accessor ID. */
 function createToken(draft: CatalogDraft, state: CatalogReads, kind: AgentTokenKind, input: TokenInput): string {
   const { node, datacenter, secrets } = input.request
+  const replaced = replacedToken(state, input.token, input.request, kind)
   const accessor = randomUUID()
   assertFreeId(state, 'SecretID', secrets[kind])
   putToken(draft, {
     accessor,
     secret: secrets[kind],
     description: agentTokenDescription(kind, node, datacenter, 'join'),
-    policies: [],
-    roles: [],
-    serviceIdentities: [],
-    nodeIdentities: [],
-    templatedPolicies: [],
-    ...grantsOf(draft, state, kind, input),
+    ...withInheritedGrants(state, kind, grantsOf(draft, state, kind, input), replaced),
     boundNode: node,
     boundDatacenter: datacenter,
     local: input.context.isSecondary,

@@ -10,7 +10,7 @@ import type { CliCommand } from '../../command.js'
 export const command: CliCommand = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. They are bound to the node, and cannot change any other. The shared policy config-file-services also covers services that are added later, but a node that is limited to some services, as by its join token, stays limited. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
+    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. They are bound to the node, and cannot change any other. The shared policy config-file-services also covers services that are added later, but a node that is limited to some services, as by its join token, stays limited. A new token retains the policies, roles and identities that were added to the one that it replaces. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
     ['muster acl agent-tokens -token-file root.token -node=web1 > tokens.json', 'a file to copy to web1'],
@@ -37,8 +37,9 @@ export const command: CliCommand = {
       const allServices = flagIsSet(flags, 'all-services')
       const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
-        const { file, isBound } = await agentTokensFile(client, node, { replace, bind, allServices })
+        const { file, isBound, notes } = await agentTokensFile(client, node, { replace, bind, allServices })
         io.out(file)
+        for (const note of notes) io.err(`${note}\n`)
         if (!isBound) io.err(`Warning: ${unboundWarning(node)}\n`)
         return
       }
