@@ -1,3 +1,4 @@
+import { isOwnLockKey } from '../../model/lock-keys.js'
 import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
 import { list, parse, text } from '../fields.js'
 import { mirrorKey } from '../keys.js'
@@ -47,7 +48,7 @@ export class MirrorTable implements Table<MirrorReads>, MirrorReads {
 
   covers(key: string, below = false): boolean {
     const record = this.get()
-    if (record === undefined) return false
+    if (record === undefined || (!below && isOwnLockKey(key))) return false
     const isIncluded = (start: string): boolean => !record.excluded.some(prefix => start.startsWith(prefix))
     return record.prefixes.some(prefix =>
       key.startsWith(prefix) ? isIncluded(key) : below && prefix.startsWith(key) && isIncluded(prefix),

@@ -7,6 +7,7 @@ import { objectsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
+import { deployLockPrefix as prefix } from '../../model/lock-keys.js'
 import { shortCommit } from '../../model/revision.js'
 import type { ApiClient } from '../api/client.js'
 import { isTransient } from '../api/is-transient.js'
@@ -18,7 +19,6 @@ import { createSession, type LockSession } from '../lock/session.js'
 import { startDeadline, unconfirmed } from '../lock/start-deadline.js'
 import { lockKey, lockRetryMs, responseTimeout } from '../lock/types.js'
 
-const prefix = 'muster/deploy'
 /** The longest lock delay that a session can have. */
 const maxDelayMs = 60_000
 const maxHolderLength = 200
@@ -136,7 +136,7 @@ async function heldError({ client, stop }: LockDeps, { value, session }: KvPair)
     'DEPLOY_LOCKED',
     `the lock ${prefix} is held by: ${printable(holder.slice(0, maxHolderLength))}`,
     {
-      hint: 'run the command again when that has ended; if it was killed, the lock is free within a minute',
+      hint: 'run the command again when that has ended; if it was killed, the lock is free within a minute, unless session_ttl_min is raised',
     },
   )
 }

@@ -9,6 +9,9 @@ import { lockDelayMs, responseDeadline, responseTimeout } from './types.js'
 /** A session is renewed every half TTL. */
 const defaultTimes = { ttlSeconds: 15, lockDelayMs }
 
+/** Finds `session_ttl_min` in the error for a TTL that is too short. A token may be unable to read that setting. */
+const minimumTtl = /Invalid Session TTL '\d+', must be between \[([\w.]+)=/
+
 /** A session that is renewed until it is closed. `lost` is aborted if the servers invalidate it. */
 export interface LockSession {
   readonly id: string
@@ -23,7 +26,7 @@ export interface LockSession {
 
 /**
  * Creates a session in the client's datacenter. `behavior` determines whether its keys are released or deleted when it
- * is invalidated.
+ * is invalidated. If the servers require a longer TTL, the session gets their minimum.
  * @param signal aborts the creation, so that the command does not wait for an unresponsive agent
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also if `signal` is aborted), CLI_NO_SERVER
  */
@@ -36,12 +39,15 @@ export async function createSession(
 ): Promise<LockSession> {
   const body = {
     Name: name,
-    TTL: `${times.ttlSeconds}s`,
     LockDelay: `${times.lockDelayMs}ms`,
     Behavior: behavior,
     ...(await remoteNodeBinding(client, signal)),
   }
-  const response = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(body), signal)
+  const create = (TTL: string) =>
+    client.request('PUT', '/v1/session/create', {}, JSON.stringify({ ...body, TTL }), signal)
+  let response = await create(`${times.ttlSeconds}s`)
+  const [, minimum] = (response.status === 200 ? null : minimumTtl.exec(response.body)) ?? []
+  if (minimum !== undefined) response = await create(minimum)
   if (response.status !== 200) throw unexpected(response)
   const { ID: id } = JSON.parse(response.body) as { ID: string }
   const lost = new AbortController()

@@ -1,13 +1,11 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { MusterError } from '../../lib/errors.js'
+import { drainLockKey } from '../../model/lock-keys.js'
 import type { ApiClient } from '../api/client.js'
 import { kvWrite } from '../kv/keys.js'
 import { createSession } from '../lock/session.js'
 import { responseDeadline } from '../lock/types.js'
-
-/** One lock for all services, since a node has many, and a drain holds it only for a few requests. */
-export const drainLockKey = 'muster/drain'
 
 /** The shortest TTL that servers accept by default. A lock delay would only prolong the wait for a killed drain. */
 const times = { ttlSeconds: 10, lockDelayMs: 1 }
@@ -33,7 +31,7 @@ export async function withDrainLock<Result>(
       if (commandClock.monotonic() >= deadline)
         throw new MusterError(
           'CLI_ANSWER',
-          `another drain holds the lock ${drainLockKey}; after a killed drain, it is free within 20 seconds`,
+          `another drain holds the lock ${drainLockKey}; after a killed drain, it is free within twice session_ttl_min, by default 20 seconds`,
           { status: 503 },
         )
       await pause(commandClock, delay * (0.5 + Math.random()))

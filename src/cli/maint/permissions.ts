@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { drainLockKey } from './drain-lock.js'
+import { drainLockKey } from '../../model/lock-keys.js'
 import type { Target } from './target.js'
 
 export const hiddenInstances = (what: string): MusterError =>
