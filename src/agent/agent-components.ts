@@ -2,7 +2,7 @@ import type { SyncTarget } from '../catalog/index.js'
 import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/index.js'
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import { isSingleServer, type ConfigSource, type Settings } from '../config/index.js'
+import { isSingleServer, servedNodeAddress, type ConfigSource, type Settings } from '../config/index.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import { AgentAliasSource } from './checks/alias-source.js'
 import type { WatchNode } from './checks/watch-node.js'
@@ -187,7 +187,7 @@ function createRunners(
     onRun: serviceId => {
       checkChanges.addServices([serviceId])
     },
-    nodeAddress: settings.advertiseAddr,
+    nodeAddress: servedNodeAddress(settings),
     bootId,
     log: log.child('checks'),
   })
@@ -212,7 +212,7 @@ function createReconciling(
   const settings = (): Settings => reloader.settings
   const reconciler: Reconciler = new Reconciler({
     records: restoreRecords(restored, clock),
-    nodeAddress: deps.settings.advertiseAddr,
+    nodeAddress: servedNodeAddress(deps.settings),
     sources: () => sources,
     onReconciled: serviceIds => {
       overrides.refresh(serviceIds)

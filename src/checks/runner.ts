@@ -35,12 +35,13 @@ class Runner implements CheckRunner {
     this.#reports = deps.reports
     this.#secrets = deps.secrets ?? noSecrets
     this.#shortage = new DescriptorShortage(deps)
-    const isLeavingScript = (checkId: string): boolean => {
+    const mayHaveLostTarget = (checkId: string): boolean => {
       const definition = this.#definitions.get(checkId)
-      return definition !== undefined && startsProgram(definition.kind.type) && deps.isLeaving?.(checkId) === true
+      if (definition === undefined || deps.isLeaving?.(checkId) !== true) return false
+      return startsProgram(definition.kind.type) || definition.followsService === true
     }
     const ignoresFailure = (checkId: string): boolean =>
-      isLeavingScript(checkId) || this.#shortage.shouldIgnore(checkId)
+      mayHaveLostTarget(checkId) || this.#shortage.shouldIgnore(checkId)
     this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report, deps.runCheck)
     const reportTtl = (definition: CheckDefinition, result: CheckResult): void => {
       deps.onRun?.(definition.id)

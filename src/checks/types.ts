@@ -137,7 +137,7 @@ export interface RunnerDependencies {
   readonly runCheck?: (options: PolledOptions, context: RunContext) => Promise<CheckResult>
   /** Called after each run, also if it is not reported, and when a TTL expires. */
   readonly onRun?: ((checkId: string) => void) | undefined
-  /** Whether a check only waits for its removal. Its script may already be deleted, so a failure proves nothing. */
+  /** Whether a check only waits for its removal. Its script or its service's old port may be gone already. */
   readonly isLeaving?: (checkId: string) => boolean
   readonly log?: Logger
   /** Masked in every output. */

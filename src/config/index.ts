@@ -12,7 +12,7 @@ export { copiesDirectory, copyPath, isSetupFile, setupFilesIn } from './decide/s
 export { classifyKeys, type ClassifiedKey, type KeyStatus } from './key-report.js'
 export type { LoadedFile } from './loaded-file.js'
 export { isConfigFile, isNotTemporaryFile } from './read/listing.js'
-export { expandListener } from './resolve/addresses.js'
+export { expandListener, servedNodeAddress } from './resolve/addresses.js'
 export { assertRoleSupported } from './supported-role.js'
 export { assignedAddresses, hasIpv6, machineInterfaces, type AssignedAddress } from './resolve/machine-interfaces.js'
 export { diagnosticFields, diagnosticLine, diagnosticText, report, reporters, summary } from './report/index.js'

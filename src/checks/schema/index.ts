@@ -1,7 +1,7 @@
 export { checkKinds, isKindOptions, kindNamed, startsProgram } from './all.js'
 export type { CheckKindOptions, KindName, PolledName, PolledOptions } from './all.js'
 export { impliedType, kindsOf } from './detect-kind.js'
-export { atService, followService, locateTargets, relativeKeyOf } from './relative-target.js'
+export { atService, followService, locateTargets, relativeKeyOf, stayAt } from './relative-target.js'
 export { validateDuration } from './validate.js'
 export type { CheckKeyType } from './key.js'
 export { minInterval } from './options.js'

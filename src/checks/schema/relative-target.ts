@@ -1,7 +1,8 @@
 // Targets without a host, such as `/health` and `true`. They mean the container in a label, and else the service.
 import type { WrittenCheck } from '../../generated/types.js'
 import { hostPort, type HostPort } from '../../lib/net/host-port.js'
-import type { CheckDefinition } from './definition.js'
+import { mainAddress } from '../../model/catalog/served-addresses.js'
+import type { CheckDefinition, ServiceEndpoint } from './definition.js'
 
 /** Returns the host and port for a target. `port` is undefined unless the target names one. */
 export type Locate = (port: number | undefined, protocol: 'tcp' | 'udp') => HostPort
@@ -47,20 +48,19 @@ export const atService =
   ({ host, port: servicePort }: HostPort): Locate =>
   port => ({ host, port: port ?? servicePort })
 
-/** What decides where DNS sends the clients of a service. */
-interface ServiceEndpoint {
-  readonly address: string
-  readonly port: number
+/** Returns a check whose relative target is that of its service. Any other check is returned as it is. */
+export function followService(check: CheckDefinition, service: ServiceEndpoint, nodeAddress: string): CheckDefinition {
+  const endpoint = check.previousEndpoint ?? service
+  const kind = locateKind(check.kind, atService({ host: mainAddress(endpoint, nodeAddress), port: endpoint.port }))
+  if (kind === undefined) return check
+  const { previousEndpoint: _previous, ...located } = check
+  return { ...located, kind, followsService: true }
 }
 
-/** Returns a check whose relative target is that of its service. Any other check is returned as it is. */
-export function followService(
-  check: CheckDefinition,
-  { address, port }: ServiceEndpoint,
-  nodeAddress: string,
-): CheckDefinition {
-  const kind = locateKind(check.kind, atService({ host: address || nodeAddress, port }))
-  return kind === undefined ? check : { ...check, kind, followsService: true }
+/** Returns a removed check that stays with this version of its service. It was never meant for a later address. */
+export function stayAt(check: CheckDefinition, { address, port, taggedAddresses }: ServiceEndpoint): CheckDefinition {
+  const isRelativeCheck = locateKind(check.kind, atService({ host: address, port })) !== undefined
+  return isRelativeCheck ? { ...check, previousEndpoint: { address, port, taggedAddresses } } : check
 }
 
 function locateKind(kind: CheckDefinition['kind'], locate: Locate): CheckDefinition['kind'] | undefined {

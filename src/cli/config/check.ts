@@ -8,6 +8,7 @@ import {
   loadOnce,
   machineInterfaces,
   report,
+  servedNodeAddress,
   type CheckDefinition,
   type Declared,
   type Origin,
@@ -93,11 +94,12 @@ export const command: CliCommand = {
     const proxies = checkProxies(settings, io.env, secrets, message => {
       io.err(`Warning: ${message}\n`)
     })
-    let nodeAddress = advertised ?? settings.advertiseAddr
+    let nodeAddress = advertised ?? servedNodeAddress(settings)
     if (advertised === undefined && needsNodeAddress(declared)) {
       // Only this load queries the interfaces, since the files may be those of another machine.
-      nodeAddress =
-        loadOnce(paths, { ...options, interfaces: machineInterfaces }).settings?.advertiseAddr ?? nodeAddress
+      nodeAddress = servedNodeAddress(
+        loadOnce(paths, { ...options, interfaces: machineInterfaces }).settings ?? settings,
+      )
       io.err(`Assuming that DNS serves this node as ${nodeAddress}; pass -advertise if it has another address.\n`)
     }
     const run = runOnce(settings.tls, { secrets, proxies }, io.interrupted)

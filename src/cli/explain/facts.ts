@@ -8,7 +8,7 @@ import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
 import { countsTowardsHealth, type CheckRow } from '../services/check-lines.js'
-import { readNodeAddress, type ServiceAddresses } from '../services/service-address.js'
+import { readNodeAddress, type ApiAddresses } from '../services/service-address.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { declarationNotes, readQuery, withQueryToken } from './declarations.js'
 import { longerNames } from './longer-names.js'
@@ -29,7 +29,7 @@ export interface TagCheckRow {
 }
 
 /** A service in the catalog or on its agent. Only the agent knows `Origin` and `TagsFromChecks`. */
-export interface ServiceRow extends ServiceAddresses {
+export interface ServiceRow extends ApiAddresses {
   readonly ID: string
   readonly Service: string
   readonly Port: number

@@ -8,11 +8,11 @@ import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { overrideWarnings, readOverrides } from './overrides.js'
-import { addressText, dnsAddress, readNodeAddress, type ServiceAddresses } from './service-address.js'
+import { addressText, dnsAddress, readNodeAddress, type ApiAddresses } from './service-address.js'
 import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
 import { statusLayout, table } from '../output/table.js'
 
-interface Service extends ServiceAddresses {
+interface Service extends ApiAddresses {
   readonly ID: string
   readonly Service: string
   readonly Port: number

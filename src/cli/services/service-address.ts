@@ -1,17 +1,24 @@
-import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { hostPort } from '../../lib/net/host-port.js'
+import { mainAddress, type Addressed } from '../../model/catalog/served-addresses.js'
 import type { ApiClient } from '../api/client.js'
 
-export interface ServiceAddresses {
+/** The addresses of a service or a node in the HTTP API. */
+export interface ApiAddresses {
   readonly Address: string
-  readonly TaggedAddresses?: Readonly<Record<string, { readonly Address: string } | undefined>> | null
+  readonly TaggedAddresses?: Readonly<Record<string, string | { readonly Address: string } | undefined>> | null
 }
 
-/** The address that an A query returns for an instance, or else the one that an AAAA query returns. */
-export function dnsAddress({ Address, TaggedAddresses: tagged }: ServiceAddresses, nodeAddress: string): string {
-  return [tagged?.lan_ipv4?.Address, tagged?.lan_ipv6?.Address, Address].find(isNonEmpty) ?? nodeAddress
+export function addressed({ Address, TaggedAddresses }: ApiAddresses): Addressed {
+  const tagged = Object.entries(TaggedAddresses ?? {}).map(
+    ([name, value = '']) => [name, typeof value === 'string' ? value : value.Address] as const,
+  )
+  return { address: Address, taggedAddresses: Object.fromEntries(tagged) }
 }
+
+/** The address that DNS serves for an instance. */
+export const dnsAddress = (service: ApiAddresses, nodeAddress: string): string =>
+  mainAddress(addressed(service), nodeAddress)
 
 /** `10.0.0.1:80`, without the part that is not set or not known. */
 export const addressText = (address: string, port: number): string => (port === 0 ? address : hostPort(address, port))

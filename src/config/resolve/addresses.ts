@@ -1,5 +1,6 @@
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { isIpv6Wildcard, isWildcard } from '../../lib/net/listen.js'
+import { mainAddress } from '../../model/catalog/served-addresses.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
 import type { ListenerKind, Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
@@ -61,6 +62,10 @@ export function resolveAddresses(
 }
 
 export type AdvertisedAddresses = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'taggedAddresses'>
+
+/** The address that DNS serves for a service that has none of its own. */
+export const servedNodeAddress = ({ advertiseAddr, taggedAddresses }: AdvertisedAddresses): string =>
+  mainAddress({ address: advertiseAddr, taggedAddresses })
 
 /**
  * Turns `0.0.0.0` into `::`, which means both families, if the agent advertises an IPv6 address. Consul always does,

@@ -6,6 +6,7 @@ import { serfHealthCheckId } from '../../../model/catalog/health.js'
 import { localityError, localityField } from '../../../model/catalog/locality.js'
 import { metaError } from '../../../model/catalog/meta-limits.js'
 import { lengthError, maxNodeBytes } from '../../../model/catalog/name-limits.js'
+import { mainAddress } from '../../../model/catalog/served-addresses.js'
 import { serviceFields, type ServiceData } from '../../../model/catalog/service-fields.js'
 import { quote } from '../../read/key-diagnostic.js'
 import type { Path } from '../../read/keys.js'
@@ -73,9 +74,9 @@ class NodeContents {
   readonly #problems: ProblemCollector
   readonly #limits: DefinitionLimits
 
-  constructor({ name, address }: WrittenNode, problems: ProblemCollector, limits: DefinitionLimits) {
+  constructor({ name, address, tagged_addresses }: WrittenNode, problems: ProblemCollector, limits: DefinitionLimits) {
     this.#node = name
-    this.#address = address
+    this.#address = mainAddress({ address, taggedAddresses: tagged_addresses })
     this.#problems = problems
     this.#limits = limits
   }

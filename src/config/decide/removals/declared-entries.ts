@@ -1,3 +1,4 @@
+import { stayAt } from '../../../checks/schema/index.js'
 import { OverlayMap } from '../../../lib/data/overlay-map.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Origin } from '../../types.js'
@@ -25,16 +26,18 @@ export const entryKey = ({ list, id }: Pick<Entry, 'list' | 'id'>): string => `$
 export const serviceIdOf = ({ list, declared }: Entry): string =>
   list === 'checks' ? (declared as DeclaredCheck).definition.serviceId : ''
 
-/** Returns the checks inside a service as entries of their own. */
-export const checksIn = ({ definition, origin }: DeclaredService): readonly (Entry & { declared: DeclaredCheck })[] =>
-  definition.checks.map(check => ({ list: 'checks', id: check.id, declared: { definition: check, origin } }))
+/** Returns checks inside a service as entries of their own, for their removal. */
+export const checksIn = (
+  { definition, origin }: DeclaredService,
+  checks = definition.checks,
+): readonly (Entry & { declared: DeclaredCheck })[] =>
+  checks.map(check => ({ list: 'checks', id: check.id, declared: { definition: stayAt(check, definition), origin } }))
 
 /** Returns the checks that a service has lost. A check that is only edited or renumbered is not lost. */
 function lostChecks(before: DeclaredService, { definition: { checks } }: DeclaredService): readonly Entry[] {
   if (checks.length >= before.definition.checks.length) return []
-  return checksIn(before).filter(
-    ({ id, declared }) => !checks.some(check => sameData({ ...check, id }, declared.definition)),
-  )
+  const lost = before.definition.checks.filter(old => !checks.some(check => sameData({ ...check, id: old.id }, old)))
+  return checksIn(before, lost)
 }
 
 const watchId = ({ written }: DeclaredWatch): string => JSON.stringify(written)

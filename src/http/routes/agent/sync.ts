@@ -1,4 +1,5 @@
 import { originText } from '../../../agent/index.js'
+import { servedNodeAddress } from '../../../config/index.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -19,7 +20,7 @@ export const agentSyncRoutes = ({ agent }: RouteDeps): readonly Route[] => [
       handler: ({ caller }) =>
         json({
           NodeAddress: caller.authorizer.allows('node', 'read', agent.settings.nodeName)
-            ? agent.settings.advertiseAddr
+            ? servedNodeAddress(agent.settings)
             : '',
           Denied: visibleDenials(agent, caller).map(({ kind, id, service, origin, permission, reason, fix }) => ({
             Kind: kind,
