@@ -8,11 +8,10 @@ import { chunks } from '../../lib/data/chunks.js'
 import { MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
-import { byService } from '../../model/catalog/by-service.js'
-import type { ServeCritical } from '../../model/catalog/serve-critical.js'
 import { unmetTexts, type FleetStatus } from '../../model/fleet-status.js'
 import { withShortCommits } from '../../model/revision.js'
 import type { ApiClient, ApiQuery } from '../api/client.js'
+import { dnsSettingsOf, settingsPath, type SettingRows } from '../api/dns-settings.js'
 import { isTransient } from '../api/is-transient.js'
 import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
@@ -82,22 +81,15 @@ export class Cluster {
   }
 
   async liveServices(services: ReadonlySet<string>): Promise<LiveServices> {
-    const settings =
-      services.size === 0
-        ? []
-        : await this.#get<readonly { Key: string; Value: unknown }[]>('/v1/agent/config/settings')
-    const setting = (key: string): unknown => settings.find(({ Key }) => Key === `dns_config.${key}`)?.Value
-    const serveCritical = byService<ServeCritical>(
-      (setting('serve_critical') ?? {}) as Record<string, ServeCritical>,
-      false,
-    )
+    const settings = services.size === 0 ? [] : await this.#get<SettingRows>(settingsPath)
+    const { onlyPassing, serveCritical } = dnsSettingsOf(settings)
     const query = this.#deps.allowsStale === true ? { stale: '' } : {}
     const rows = await mapConcurrently([...services], parallelReads, service =>
       this.#get<readonly HealthRow[]>(`/v1/health/service/${pathSegment(service)}`, query),
     )
     return {
       instances: rows.flat().map(instanceOf),
-      onlyPassing: setting('only_passing') === true,
+      onlyPassing,
       servesCritical: service => serveCritical(service) !== false,
     }
   }

@@ -6,12 +6,14 @@ import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import { unexpected } from '../api/client.js'
+import { dnsSettingsOf, settingsPath, type DnsSettings, type SettingRows } from '../api/dns-settings.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { isTransient } from '../api/is-transient.js'
 import { responseDeadline } from '../lock/types.js'
 import type { Io } from '../output/io.js'
 import { withDrainLock, type ConfirmLock } from './drain-lock.js'
-import { shortfall, type HealthRow, type Minimum } from './minimum.js'
+import type { HealthRow } from './health-row.js'
+import { shortfall, type Minimum } from './minimum.js'
 import { hiddenInstances, withDrainRules } from './permissions.js'
 import { localInstances, setMaintenance, type Target } from './target.js'
 
@@ -104,17 +106,26 @@ async function undo(target: Target, cause: MusterError): Promise<void> {
 }
 
 async function firstShortfall(target: Target, names: readonly string[], minimum: Minimum) {
+  const { serveCritical } = await readDnsSettings(target)
   const queue = new PQueue({ concurrency: parallelReads })
   const read = (name: string) => async (): Promise<Shortfall | undefined> => {
     const rows = await readCurrent<HealthRow>(target, `/v1/health/service/${pathSegment(name)}`)
     if (rows.isPartial) throw hiddenInstances(`the instances of the service ${JSON.stringify(name)}`)
-    const text = shortfall(name, rows.list, target, minimum)
+    const text = shortfall(name, rows.list, target, { minimum, serveCritical: serveCritical(name) })
     return text === undefined ? undefined : { name, text }
   }
   const results = await queue.addAll(names.map(read)).finally(() => {
     queue.clear()
   })
   return results.find(result => result !== undefined)
+}
+
+/** A Consul agent lacks the route, and serves no instance as a last resort. */
+async function readDnsSettings({ client }: Target): Promise<DnsSettings> {
+  const response = await client.request('GET', settingsPath, {}, undefined, responseDeadline())
+  if (response.status === 404) return dnsSettingsOf([])
+  if (response.status !== 200) throw unexpected(response)
+  return dnsSettingsOf(JSON.parse(response.body) as SettingRows)
 }
 
 /** A consistent read fails without a quorum. */

@@ -4,7 +4,8 @@ import { pathSegment } from '../../lib/http/path-segment.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import { getList, whyHidden } from '../api/hidden-results.js'
 import type { DnsVerdict } from '../explain/verdict.js'
-import { isDrained, isHealthy, type HealthRow } from './minimum.js'
+import { isHealthy, type HealthRow } from './health-row.js'
+import { isDrained } from './minimum.js'
 import { localInstances, type Target } from './target.js'
 
 /** Maintenance mode works without servers, so the command does not wait long for them. */

@@ -1,6 +1,6 @@
 // Applies `dns_config.serve_critical` to the instances of a name.
 import type { Instance } from '../../catalog/index.js'
-import { served, type InstanceHealth, type ServeCritical } from '../../model/catalog/serve-critical.js'
+import { servedInAnswer, type InstanceHealth, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { priorityOf } from './health.js'
 
 export interface ServedInstances {
@@ -28,14 +28,8 @@ export function servedInstances(
   if (setting === false) return { instances: instances.filter(one => healthOf(one) === 'healthy'), unhealthy: none }
   const all = instances.map(instance => ({ instance, health: healthOf(instance), priority: priorityOf(instance) }))
   const inService = all.filter(({ health }) => health !== 'out-of-service')
-  const having = (kind: 'record' | 'alias') => inService.filter(({ instance }) => recordOf(instance) === kind)
-  // An address displaces every alias, so the two are not counted together.
-  const groups = setting === true ? [] : [having('record'), having('alias')]
-  const counted =
-    groups.find(group => group.some(({ health }) => health === 'healthy'))
-    ?? groups.find(group => group.length > 0)
-    ?? inService
-  const priorities = new Map(served(counted, setting).map(({ instance, priority }) => [instance, priority]))
+  const chosen = servedInAnswer(inService, setting, ({ instance }) => recordOf(instance))
+  const priorities = new Map(chosen.map(({ instance, priority }) => [instance, priority]))
   const selected: Instance[] = []
   const unhealthy = new Set<Instance>()
   let hasPromoted = false

@@ -62,3 +62,23 @@ export function served<One extends Candidate>(candidates: readonly One[], settin
   const notCritical = counted.filter(({ health }) => health !== 'critical')
   return promoted(isEnough(notCritical.length, total) ? notCritical : counted, Infinity)
 }
+
+/**
+ * Like {@link served}, for one DNS answer. A percentage counts only the candidates that can be in that answer.
+ * @param recordOf returns what a candidate contributes; undefined if it has no address of the queried family
+ */
+export function servedInAnswer<One extends Candidate>(
+  candidates: readonly One[],
+  setting: ServeCritical,
+  recordOf: (candidate: One) => 'record' | 'alias' | undefined,
+): readonly One[] {
+  const inService = candidates.filter(({ health }) => health !== 'out-of-service')
+  const having = (kind: 'record' | 'alias') => inService.filter(one => recordOf(one) === kind)
+  // An address displaces every alias, so the two are not counted together.
+  const groups = typeof setting === 'boolean' ? [] : [having('record'), having('alias')]
+  const counted =
+    groups.find(group => group.some(({ health }) => health === 'healthy'))
+    ?? groups.find(group => group.length > 0)
+    ?? inService
+  return served(counted, setting)
+}
