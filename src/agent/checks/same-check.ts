@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import type { CheckDefinition } from '../../config/index.js'
 import { grouped } from '../../lib/data/grouped.js'
+import { isGeneratedId } from '../../model/catalog/generated-ids.js'
 import type { CheckIdentity } from '../persistence/persisted-format.js'
 
 export interface IdentifiedCheck extends CheckIdentity {
@@ -30,11 +31,8 @@ export function identityOf(definition: CheckDefinition): CheckIdentity {
   return identity
 }
 
-/** A generated ID depends on the position of the check, so it changes when another check is added or removed. */
-function hasGeneratedId({ id, serviceId, hasFixedId = false }: IdentifiedCheck): boolean {
-  const prefix = `service:${serviceId}`
-  return !hasFixedId && id.startsWith(prefix) && /^(?::\d+)?$/.test(id.slice(prefix.length))
-}
+const hasGeneratedId = ({ id, serviceId, hasFixedId = false }: IdentifiedCheck): boolean =>
+  !hasFixedId && isGeneratedId(id, serviceId)
 
 /** What two versions of one check have in common, from the strongest evidence to the weakest. */
 const criteria: readonly ((check: IdentifiedCheck) => readonly string[])[] = [

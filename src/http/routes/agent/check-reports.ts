@@ -4,6 +4,7 @@ import { checkPermission } from '../../../policy/index.js'
 import { isOwnNode } from '../../middleware/forwarding.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'
+import { renamedTtlCheck } from '../../../model/catalog/generated-ids.js'
 import { isCheckStatus, type CheckStatus } from '../../../model/catalog/health.js'
 import { empty, type ApiResponse } from '../../response/api-response.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
@@ -74,7 +75,10 @@ async function reportStatus(
   const { agent, settings } = deps
   const { rest, caller, consul, query } = request
   if (!isOwnNode(query.first('node'), settings())) return reportExternal(deps, request, status, output)
-  const id = entryId(rest, agent.checks())
+  const named = entryId(rest, agent.checks())
+  const id = agent.checks().has(named)
+    ? named
+    : (renamedTtlCheck(named, service => agent.checksOfService(service)) ?? named)
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.reportTtl(id, status, output, request.cause())
@@ -83,16 +87,18 @@ async function reportStatus(
 
 async function reportExternal(
   { catalog, externalChecks }: RouteDeps,
-  { rest: id, caller, query }: ApiRequest,
+  { rest, caller, query }: ApiRequest,
   status: CheckStatus,
   output: string,
 ): Promise<ApiResponse> {
   const node = query.first('node')
+  const renamed = renamedTtlCheck(rest, service => catalog.checks.ofInstance(node, service))
+  const id = catalog.checks.get(node, rest) === undefined ? (renamed ?? rest) : rest
   const check = isDeclaredNode(catalog, node) ? catalog.checks.get(node, id) : undefined
-  if (check !== undefined && check.serviceId !== '') requireServiceWrite(caller, { found: check.serviceName, by: id })
+  if (check !== undefined && check.serviceId !== '') requireServiceWrite(caller, { found: check.serviceName, by: rest })
   else checkPermission(caller, 'node', 'write', check?.node ?? node)
   if (check?.type !== 'ttl' || externalChecks === undefined)
-    throw new MusterError('AGENT_UNKNOWN_ENTRY', `no declared node "${node}" has the TTL check "${id}"`, {
+    throw new MusterError('AGENT_UNKNOWN_ENTRY', `no declared node "${node}" has the TTL check "${rest}"`, {
       status: 404,
       hint: 'for the check of an agent, report to that agent without ?node=',
     })
