@@ -153,6 +153,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     history,
     checkChanges,
     firstFailures,
+    recovery: createRecovery(deps, { local, health, runner, aliases }, reconciling),
     ...reconciling,
   }
 }
@@ -239,15 +240,25 @@ function createReconciling(
   const sources = createSources(deps, reconciler, settings)
   const overrides = new Overrides({ local, reconciler, clock, log, onChange: events.onOverride })
   const overrideGuard = new OverrideGuard({ local, registrations, files: () => reconciler.files })
-  const recovery = new Recovery({
-    local,
-    runner,
-    clock,
-    publishedStatus: service => sync.publishedStatus(service),
-    onlyPassing: () => settings().dns.onlyPassing,
-  })
-  return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard, recovery }
+  return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard }
 }
+
+const createRecovery = (
+  { settings, nodeId, clock }: AgentDependencies,
+  { local, health, runner, aliases }: Pick<AgentComponents, 'local' | 'health' | 'runner' | 'aliases'>,
+  { reconciler, sync, reloader }: Pick<AgentComponents, 'reconciler' | 'sync' | 'reloader'>,
+): Recovery =>
+  new Recovery({
+    local,
+    health,
+    runner,
+    aliases,
+    self: { name: settings.nodeName, id: nodeId },
+    markerOf: checkId => reconciler.records.checks.get(checkId)?.marker,
+    publishedStatus: service => sync.publishedStatus(service),
+    onlyPassing: () => reloader.settings.dns.onlyPassing,
+    clock,
+  })
 
 /** The sources besides the files and the API, in order of precedence. A new source is one more entry of this list. */
 const createSources = (

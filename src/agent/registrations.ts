@@ -4,7 +4,7 @@ import { errorMessage } from '../lib/errors.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { isFromClientLibrary } from '../model/catalog/client-library.js'
 import type { DeregisterOptions, LocalCheck, LocalReads, ServiceRegistration } from './api.js'
-import { maintenanceCheckId, maintenanceReason } from './checks/maintenance.js'
+import { checksWithWarning, maintenanceCheckId, maintenanceReason } from './checks/maintenance.js'
 import type { Persistence } from './persistence/persistence.js'
 import { substituteId, type RemovedService } from './reconcile/api-records.js'
 import type { Reconciler } from './reconcile/reconciler.js'
@@ -159,7 +159,8 @@ export class Registrations {
       return true
     }
     if (!exists) log.info('maintenance mode enabled', { ...fields, reason })
-    const marker = { reason: maintenanceReason(serviceId, reason), since: clock.now() }
+    const warnings = checksWithWarning(local, serviceId)
+    const marker = { reason: maintenanceReason(serviceId, reason), since: clock.now(), warnings }
     // An existing marker or check with this ID is unchanged, but it may not be on disk yet.
     const record = exists ? reconciler.records.checks.get(id) : { id, serviceId: serviceId ?? '', marker }
     if (record !== undefined) reconciler.records.setCheck(record)

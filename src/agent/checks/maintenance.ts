@@ -35,3 +35,12 @@ export function maintenanceMarker(service: LocalService | undefined, reason: str
 /** Whether a service or its node is in maintenance mode. */
 export const isInMaintenance = (local: Pick<LocalReads, 'checks'>, serviceId: string): boolean =>
   local.checks().has(maintenanceCheckId(undefined)) || local.checks().has(maintenanceCheckId(serviceId))
+
+/** Returns the IDs of the checks with a warning that cover a service, or any service if `serviceId` is undefined. */
+export function checksWithWarning(local: LocalReads, serviceId: string | undefined): readonly string[] {
+  const checks =
+    serviceId === undefined
+      ? [...local.checks().values()]
+      : [...local.checksOfService(''), ...local.checksOfService(serviceId)]
+  return checks.filter(({ status }) => status === 'warning').map(({ id }) => id)
+}

@@ -1,11 +1,14 @@
-import type { CheckRunner } from '../../checks/index.js'
+import type { AliasSource, CheckRunner } from '../../checks/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
-import type { CheckStatus } from '../../model/catalog/health.js'
-import { isAdvisory, type LocalCheck, type RecoveryWaits, type UnreadyCheck } from '../api.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { isGeneratedId } from '../../model/catalog/generated-ids.js'
+import { worstStatus, type CheckStatus } from '../../model/catalog/health.js'
+import { isAdvisory, type HealthReads, type LocalCheck, type RecoveryWaits, type UnreadyCheck } from '../api.js'
 import type { PublishedStatus } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
+import type { Marker } from '../reconcile/api-records.js'
 import { maintenanceCheckId } from './maintenance.js'
 
 const pollMs = 100
@@ -13,7 +16,11 @@ const repeatMs = 1000
 
 interface RecoveryDeps {
   readonly local: LocalState
+  readonly health: HealthReads
   readonly runner: CheckRunner
+  readonly aliases: Pick<AliasSource, 'statusOf'>
+  readonly self: { readonly name: string; readonly id: string }
+  readonly markerOf: (checkId: string) => Marker | undefined
   readonly publishedStatus: PublishedStatus
   readonly onlyPassing: () => boolean
   readonly clock: Clock
@@ -70,17 +77,50 @@ export class Recovery implements RecoveryWaits {
   }
 
   #whyUnready(check: LocalCheck, serviceId: string | undefined, since: number): UnreadyCheck | undefined {
+    const { runner } = this.#deps
+    const markerId = maintenanceCheckId(serviceId)
+    const mayWarn = this.#mayHaveWarnedBefore(check, markerId)
+    const isReady = (status: CheckStatus): boolean => this.#isHealthy(status) && (status === 'passing' || mayWarn)
+    if (!isReady(this.#statusWithout(check, new Set([markerId])))) return { check, reason: 'status' }
+    if (this.#mirroredBy(check) !== undefined) return undefined
     const kind = check.definition?.kind
-    // Such an alias reflects the maintenance itself. The checks of its target are tested anyway.
-    if (kind?.type === 'alias' && kind.node === '' && (serviceId ?? kind.service) === kind.service) return undefined
-    const { latestAt, failingSince } = this.#deps.runner.runsOf(check.id)
-    if (!this.#isHealthy(check.status)) return { check, reason: 'status' }
     // The restart of one application does not affect the checks of its node.
     const needsRun =
       kind !== undefined && kind.type !== 'container' && (serviceId ?? check.serviceId) === check.serviceId
     if (!needsRun) return undefined
+    const { latestAt, failingSince, warningSince } = runner.runsOf(check.id)
     if (latestAt < since) return { check, reason: 'no-result' }
-    return failingSince === undefined ? undefined : { check, reason: 'latest-run' }
+    const hasFailed = failingSince !== undefined || (warningSince !== undefined && !isReady('warning'))
+    return hasFailed ? { check, reason: 'latest-run' } : undefined
+  }
+
+  /** An instance that warms up has a warning too, so only an old one is accepted. If that is unknown, any one is. */
+  #mayHaveWarnedBefore({ id, serviceId }: LocalCheck, markerId: string): boolean {
+    const { local, markerOf } = this.#deps
+    const mayBeRenamedFrom = (oldId: string): boolean =>
+      !local.checks().has(oldId) && isGeneratedId(oldId, serviceId) && isGeneratedId(id, serviceId)
+    return markerOf(markerId)?.warnings?.some(oldId => oldId === id || mayBeRenamedFrom(oldId)) ?? true
+  }
+
+  /** Returns the checks that an alias of this node mirrors. Undefined for any other check, and without a target. */
+  #mirroredBy({ id, definition }: LocalCheck): readonly LocalCheck[] | undefined {
+    const { aliases, health, self } = this.#deps
+    const kind = definition?.kind
+    if (kind?.type !== 'alias' || !['', self.name, self.id].some(node => sameName(node, kind.node))) return undefined
+    if (!Array.isArray(aliases.statusOf(kind, id))) return undefined
+    return [...(kind.service === '' ? [] : health.checksOfService(kind.service)), ...health.checksOfService('')]
+  }
+
+  /**
+   * Returns the status that a check would have without some others. An alias of this node mirrors maintenance mode too.
+   * @param ignored also gets the IDs of the visited checks, since aliases can mirror each other
+   */
+  #statusWithout(check: LocalCheck, ignored: Set<string>): CheckStatus {
+    if (ignored.has(check.id)) return 'passing'
+    ignored.add(check.id)
+    const mirrored = this.#mirroredBy(check)
+    if (mirrored === undefined) return check.status
+    return mirrored.map(other => this.#statusWithout(other, ignored)).reduce(worstStatus, 'passing')
   }
 
   #isHealthy(status: CheckStatus): boolean {

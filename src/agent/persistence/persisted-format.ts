@@ -18,8 +18,8 @@ export interface CheckOwner {
 
 /**
  * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
- * milliseconds and missing in data from older versions. `InheritedFrom` is the position of a declared check that an
- * overridden service retains.
+ * milliseconds. `Warnings` has the checks that had a warning at that time. Both are missing in data from older versions.
+ * `InheritedFrom` is the position of a declared check that an overridden service retains.
  */
 export type PersistedCheck =
   | (CheckOwner & {
@@ -32,6 +32,7 @@ export type PersistedCheck =
       readonly ServiceID: string
       readonly Reason: string
       readonly Since?: number
+      readonly Warnings?: readonly string[]
     })
 
 /** Recognizes a check after its file was edited. */
@@ -103,7 +104,7 @@ export function parsePersistedService(value: unknown): ServiceDefinition | undef
 /** Returns undefined if the value is not a valid check entry. */
 export function parsePersistedCheck(value: unknown): PersistedCheck | undefined {
   if (!isObject(value)) return undefined
-  const { Source, ServiceID, Reason, Since, Container, Expires, Check, InheritedFrom } = value
+  const { Source, ServiceID, Reason, Since, Warnings, Container, Expires, Check, InheritedFrom } = value
   const owner = { ...(isString(Container) && { Container }), ...(isNumber(Expires) && { Expires }) }
   if (Source === 'maintenance')
     return isString(ServiceID) && isString(Reason)
@@ -112,6 +113,7 @@ export function parsePersistedCheck(value: unknown): PersistedCheck | undefined 
           ServiceID,
           Reason,
           ...(isNumber(Since) && { Since }),
+          ...(Array.isArray(Warnings) && Warnings.every(isString) && { Warnings }),
           ...owner,
         }
       : undefined

@@ -55,7 +55,7 @@ export interface Persistence {
     serviceId: string,
     reason: string,
     since: number | undefined,
-    owner?: CheckOwner,
+    details?: CheckOwner & { readonly Warnings?: readonly string[] },
   ): Promise<void>
   deleteCheck(id: string): Promise<void>
   /** Resolves when all services, checks and maintenance markers are on disk. */
@@ -112,13 +112,13 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     putService: Service => put(servicePrefix + Service.id, { Source: 'remote', Service }),
     deleteService: id => registered.delete(servicePrefix + id),
     putCheck: (Check, details) => put(checkPrefix + Check.id, { Source: 'remote', Check, ...details }),
-    putMarker: (markerId, ServiceID, Reason, Since, owner) =>
+    putMarker: (markerId, ServiceID, Reason, Since, details) =>
       put(checkPrefix + markerId, {
         Source: 'maintenance',
         ServiceID,
         Reason,
         ...(Since !== undefined && { Since }),
-        ...owner,
+        ...details,
       }),
     deleteCheck: id => registered.delete(checkPrefix + id),
     flush: () => registered.flush(),

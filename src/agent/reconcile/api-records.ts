@@ -11,6 +11,8 @@ export interface ServiceRecord {
 export interface Marker {
   readonly reason: string
   readonly since: number | undefined
+  /** The checks that had a warning when the mode began. Undefined if an earlier release has begun it. */
+  readonly warnings?: readonly string[] | undefined
 }
 
 /** A check has a `definition`, and maintenance mode a `marker`. */

@@ -35,8 +35,12 @@ function recordOf(entry: PersistedCheck): CheckRecord {
     const { Check: definition, InheritedFrom: inheritedFrom } = entry
     return { id: definition.id, serviceId: definition.serviceId, definition, inheritedFrom }
   }
-  const { ServiceID: serviceId, Reason: reason, Since: since } = entry
-  return { id: maintenanceCheckId(serviceId === '' ? undefined : serviceId), serviceId, marker: { reason, since } }
+  const { ServiceID: serviceId, Reason: reason, Since: since, Warnings: warnings } = entry
+  return {
+    id: maintenanceCheckId(serviceId === '' ? undefined : serviceId),
+    serviceId,
+    marker: { reason, since, warnings },
+  }
 }
 
 /** Persists the changed records. Rejects with MusterError AGENT_NOT_SAVED, and the write is then retried. */
@@ -62,7 +66,10 @@ function persistCheck(id: string, record: CheckRecord | undefined, deps: RecordS
   if (marker !== undefined)
     return awaitSave(
       `maintenance marker ${id}`,
-      persistence.putMarker(id, serviceId, marker.reason, marker.since, owner),
+      persistence.putMarker(id, serviceId, marker.reason, marker.since, {
+        ...owner,
+        ...(marker.warnings && { Warnings: marker.warnings }),
+      }),
     )
   if (definition === undefined) return awaitDelete(`check ${id}`, persistence.deleteCheck(id))
   // A client must not make the agent persist the script or secret of a file.

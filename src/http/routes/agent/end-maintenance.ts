@@ -19,7 +19,7 @@ export const endMaintenanceRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'End maintenance mode once the checks pass',
       details:
-        'Runs the checks every second until they have succeeded, ends maintenance mode, and waits for the catalog. `State` is then `served`. It is `unready` with the failing `Checks`, or `unregistered`, if maintenance mode stays on, and `unsynced` if it has ended but the catalog does not serve the instance yet.',
+        'Runs the checks every second until they pass or have a warning from before maintenance mode, ends maintenance mode, and waits for the catalog. `State` is then `served`. It is `unready` with the failing `Checks`, or `unregistered`, if maintenance mode stays on, and `unsynced` if it has ended but the catalog does not serve the instance yet.',
       parameters: {
         service: 'The ID of an instance. The default is the whole node.',
         wait: 'Maximum time to wait for the checks.',
