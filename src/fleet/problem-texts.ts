@@ -92,6 +92,7 @@ const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts
 const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['emptied-file', 'is empty, so its previous content runs'],
   ['settings-retained', 'is missing, so its previous settings run'],
+  ['file-held', 'is held back by an error in other settings'],
   ['removal-held', 'delays the removal of definitions'],
   ['empty-file', 'is empty'],
   ['empty-directory', 'has no config files'],
@@ -100,8 +101,11 @@ const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['dangling-link', 'is a link to nothing'],
 ])
 
+/** The warnings that mean that an agent does not run what a file says. */
+const unappliedKinds = new Set<string | undefined>(['emptied-file', 'file-held', 'removal-held', 'settings-retained'])
+
 export const affectsFiles = (code: string, kind: string | undefined): boolean =>
-  Object.hasOwn(fileTexts, code) || kind === 'emptied-file' || kind === 'removal-held' || kind === 'settings-retained'
+  Object.hasOwn(fileTexts, code) || unappliedKinds.has(kind)
 
 /**
  * Whether a problem of the files may have a cause outside them. The agent's gate then says whether a deployment is to

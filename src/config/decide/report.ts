@@ -16,6 +16,7 @@ import type { Occasion } from './occasion.js'
 import type { Outcome } from './remember.js'
 import type { Removal } from './removals/entry-state.js'
 import { heldRemovalWarnings } from './removals/held-warnings.js'
+import { heldFiles, heldFileWarning } from './settings/held-files.js'
 import { isRejected, type Choice, type Choices, type ContributionOf } from './versions.js'
 
 interface ReportContext {
@@ -81,15 +82,17 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
 }
 
 /** Reports what is wrong between the entries of different files. */
-function reportEntries({ conflicts, removals }: Outcome, { memory, occasion, rules }: ReportContext) {
+function reportEntries({ settings, conflicts, removals }: Outcome, { memory, occasion, rules }: ReportContext) {
   const { cause, knownServices } = occasion
   const { services } = removals.entries.declared
   const { combined } = conflicts
   const { unresolved, reported } = unresolvedChecks(conflicts, services, cause === 'start' && !memory.isRestart)
+  const held = heldFiles(conflicts, settings)
   const diagnostics = [
+    ...[...held].map(heldFileWarning),
     ...conflictDiagnostics(conflicts, rules),
     ...(reported.length === 0 ? [] : referenceDiagnostics(reported, services, knownServices(), rules.partial === true)),
-    ...heldRemovalWarnings(removals.entries),
+    ...heldRemovalWarnings(removals.entries, held),
     ...(combined.mayHaveAliases ? aliasCycleWarnings(combined.declared) : []),
   ]
   const undeclaredServices = new Map(unresolved.map(serviceOf).map(id => [id, knownServices().has(id)]))

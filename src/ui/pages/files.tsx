@@ -103,6 +103,9 @@ const counts = (findings: readonly ConfigDiagnostic[]): [number, number] => [
 const stateClass = ({ State, Diagnostics }: ConfigFile): string =>
   State !== 'applied' ? 'critical' : Diagnostics.length > 0 ? 'warning' : 'faint'
 
+const stateText = ({ State, Diagnostics }: ConfigFile): string =>
+  Diagnostics.some(({ Code }) => Code === 'file-held') ? words.heldBack : words.states[State]
+
 /** Shows a file with each diagnostic below its line. */
 function FileText({ file }: { readonly file: ConfigFile }) {
   const content = useData<{ readonly Text: string; readonly Cut: boolean }>(
@@ -113,7 +116,7 @@ function FileText({ file }: { readonly file: ConfigFile }) {
   return (
     <section class="source" aria-labelledby="file">
       <h2 id="file">
-        <code>{file.Path}</code> <span class={stateClass(file)}>{words.states[file.State]}</span>
+        <code>{file.Path}</code> <span class={stateClass(file)}>{stateText(file)}</span>
       </h2>
       {fileLevel.map(finding => (
         <DiagnosticNote key={finding.Message} finding={finding} />

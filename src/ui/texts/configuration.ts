@@ -14,6 +14,7 @@ export const configurationTexts = {
       'last-good': 'invalid; its last good version is in effect',
       'refused': 'invalid; not applied',
     },
+    heldBack: 'held back by an error in other settings',
     declares: (services: number, checks: number) => `${count(services, 'service')}, ${count(checks, 'check')}`,
     declaresNothing: 'settings',
     tabs: { files: 'Files', reloads: 'Reloads', plan: 'Plan', settings: 'Settings' },

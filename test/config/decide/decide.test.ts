@@ -1,4 +1,6 @@
+import assert from 'node:assert'
 import t from 'tap'
+import { followService } from '../../../src/checks/schema/index.js'
 import { decide } from '../../../src/config/decide/decide.js'
 import { noMemory } from '../../../src/config/decide/memory.js'
 import type { Cause } from '../../../src/config/decide/occasion.js'
@@ -76,14 +78,79 @@ const cases: Readonly<Record<string, readonly Row[]>> = {
 
 for (const [title, rows] of Object.entries(cases))
   void t.test(title, async t => {
-    const stored = new Map<string, string>()
-    let disk = emptyDisk()
-    let memory = noMemory
-    for (const [cause, now, edit, running] of rows) {
-      disk = edited(disk, edit)
-      const decision = decide(cause === 'start' ? decodeMemory(stored, disk) : memory, disk, occasion(cause, now))
-      memory = decision.memory
-      store(stored, decision.writes)
-      t.equal([...decision.load.declared.services.keys()].sort().join(' '), running, `${cause} at ${now}`)
-    }
+    const load = agent()
+    for (const [cause, now, edit, running] of rows)
+      t.equal([...load(cause, now, edit).declared.services.keys()].sort().join(' '), running, `${cause} at ${now}`)
   })
+
+/** Returns a function that applies an edit to one agent, and returns the load. */
+function agent() {
+  const stored = new Map<string, string>()
+  let disk = emptyDisk()
+  let memory = noMemory
+  return (cause: Cause, now: number, edit: Edit) => {
+    disk = edited(disk, edit)
+    const decision = decide(cause === 'start' ? decodeMemory(stored, disk) : memory, disk, occasion(cause, now))
+    memory = decision.memory
+    store(stored, decision.writes)
+    return decision.load
+  }
+}
+
+void t.test('a half-written HCL file never becomes the last valid version', async t => {
+  const load = agent()
+  const complete = `dns_config { only_passing = true }\n${hcl('db', 'web')}`
+  load('start', 0, { 'a.hcl': complete })
+  load('file-event', 10, { 'a.hcl': `dns_config { only_passing = true }\nlog_level = "debug"\n${hcl('db')}` })
+  // The agent is killed before the file has settled, and so is the program that writes the file.
+  const { declared, settings } = load('start', 0, { 'a.hcl': 'services {', 'b.json': '{' })
+  t.strictSame([[...declared.services.keys()], settings?.log.level], [['db', 'web'], 'info'])
+})
+
+for (const [what, rejected] of Object.entries({
+  'a duplicate ID': services('web'),
+  'a check of an unknown service': { check: { name: 'c', ttl: '1h', service_id: 'none' } },
+  'a script check that is not enabled': { check: { name: 'c', args: ['true'], interval: '1s' } },
+  'an invalid service': { service: { name: 'api', port: -1 } },
+}))
+  void t.test(`a file with ${what} applies no setting, and a file that is held back with it says so`, async t => {
+    const load = agent()
+    const dns = { dns_config: { only_passing: true } }
+    const outcome = ({ settings, declared, diagnostics }: ReturnType<typeof load>) => [
+      settings?.dns.onlyPassing,
+      settings?.log.level,
+      [...declared.services.keys()].sort().join(' '),
+      ...diagnostics
+        .filter(({ at }) => at?.file.endsWith('c.json'))
+        .map(({ severity, code, message }) => `${severity} ${code}${message.includes('invalid') ? ' invalid' : ''}`),
+    ]
+    load('start', 0, { 'a.json': services('db', 'web') })
+    const edit = {
+      'a.json': services('web'),
+      'b.json': { ...dns, ...rejected },
+      'c.json': { log_level: 'debug', ...services('db') },
+    }
+    const held = [false, 'info', 'db web', 'warning file-held', 'warning removal-held']
+    const first = load('file-event', 10, edit)
+    t.strictSame(outcome(first), held)
+    t.ok(first.diagnostics.some(({ severity, at }) => severity === 'error' && at?.file.endsWith('b.json')))
+    t.strictSame(outcome(load('start', 0, {})), held, 'after a restart')
+    t.strictSame(outcome(load('reload', 20, { 'b.json': dns })), [true, 'debug', 'db web'])
+  })
+
+void t.test('a removed relative check stays at the previous port of its service, also across a restart', async t => {
+  const load = agent()
+  const checks = [
+    { id: 'port', tcp: true, interval: '1s' },
+    { id: 'page', http: '/health', interval: '1s' },
+  ]
+  const target = ({ declared: { checks, services } }: ReturnType<typeof load>) => {
+    const { definition: check } = checks.get('page') ?? assert.fail()
+    const { definition: service } = services.get('web') ?? assert.fail()
+    return followService(check, service, '192.0.2.1').kind
+  }
+  load('start', 0, { 'a.json': { service: { name: 'web', port: 1, checks } } })
+  const edit = { 'a.json': { service: { name: 'web', port: 2, checks: checks.slice(0, 1) } }, 'b.json': '{' }
+  t.match(target(load('file-event', 10, edit)), { url: 'http://192.0.2.1:1/health' })
+  t.match(target(load('start', 0, {})), { url: 'http://192.0.2.1:1/health' })
+})
