@@ -64,8 +64,9 @@ export class FakeAgentApi implements AgentApi {
   overrides(): readonly never[] {
     return []
   }
-  isDenied(): boolean {
-    return false
+  readonly deniedServices = new Set<string>()
+  isDenied({ definition }: LocalService): boolean {
+    return this.deniedServices.has(definition.id)
   }
   syncDenials(): readonly never[] {
     return []

@@ -37,6 +37,13 @@ void t.test('keys under an excluded prefix are not copied, and do not count as c
   )
 })
 
+void t.test("the keys of muster's own locks stay writable while all keys are mirrored", async t => {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(startMirror({ address: 'http://192.0.2.1', prefixes: [''], excluded: [] }))
+  for (const key of ['muster/drain', 'muster/deploy/.lock']) await t.resolves(catalog.execute(kvPut(kvData(key, ''))))
+  await t.rejects(catalog.execute(kvPut(kvData('muster/drains', ''))), /mirror/)
+})
+
 void t.test('a lock in Consul under an excluded prefix does not prevent a wider exclusion', async t => {
   const { catalog, deps } = await mirror(t, { 'GET /v1/kv/app': { body: [{ Key: 'app/own/lock', Session: 's' }] } })
   await excludePrefix(deps, 'app', signal)

@@ -40,7 +40,8 @@ t.test('external nodes stay healthy through leader changes of a secured cluster'
   const put = (path: string, body: object) => client.put(`/v1/${path}?token=${root}`, body)
   const services = [
     { name: 'db', port: 5432, check: { http: url, interval: '1s', timeout: '2s' } },
-    { name: 'job', check: { ttl: '8s' } },
+    // The second check changes the generated ID of the first, and the reports go to the ID without a number.
+    { name: 'job', checks: [{ ttl: '8s' }, { id: 'second', http: url, interval: '1h', status: 'passing' }] },
   ]
   for (const server of cluster.servers)
     server.write('nodes.json', { nodes: [{ name: 'rds', address: 'db.example.com', services }] })
