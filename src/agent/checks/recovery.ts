@@ -4,7 +4,7 @@ import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { isGeneratedId } from '../../model/catalog/generated-ids.js'
-import { worstStatus, type CheckStatus } from '../../model/catalog/health.js'
+import type { CheckStatus } from '../../model/catalog/health.js'
 import { isAdvisory, type HealthReads, type LocalCheck, type RecoveryWaits, type UnreadyCheck } from '../api.js'
 import type { PublishedStatus } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
@@ -52,13 +52,17 @@ export class Recovery implements RecoveryWaits {
   }
 
   untilServed(serviceId: string | undefined, ms: number, signal: AbortSignalLike): Promise<boolean> {
-    const { local, publishedStatus, clock } = this.#deps
+    const { local, health, publishedStatus, clock } = this.#deps
+    const mirrorsOtherDrain = (id: string): boolean =>
+      serviceId === undefined
+      && this.#sourcesOf(health.checksOfService(id)).some(check => check.id === maintenanceCheckId(check.serviceId))
     const isServed = (id: string): boolean => {
       const service = local.services().get(id)
       return service !== undefined && this.#isHealthy(publishedStatus(service.definition))
     }
     const areServed = (): boolean =>
-      this.#isHealthy(publishedStatus(undefined)) && this.#serviceIds(serviceId).every(isServed)
+      this.#isHealthy(publishedStatus(undefined))
+      && this.#serviceIds(serviceId).every(id => isServed(id) || mirrorsOtherDrain(id))
     return pollUntil(clock, { limit: ms, poll: pollMs }, () => areServed() || signal.aborted)
   }
 
@@ -81,8 +85,14 @@ export class Recovery implements RecoveryWaits {
     const markerId = maintenanceCheckId(serviceId)
     const mayWarn = this.#mayHaveWarnedBefore(check, markerId)
     const isReady = (status: CheckStatus): boolean => this.#isHealthy(status) && (status === 'passing' || mayWarn)
-    if (!isReady(this.#statusWithout(check, new Set([markerId])))) return { check, reason: 'status' }
-    if (this.#mirroredBy(check) !== undefined) return undefined
+    if (this.#mirroredBy(check) !== undefined) {
+      // An alias mirrors the drain too. When the whole node returns, the checks of its target are tested anyway.
+      const sources = serviceId === undefined ? [] : this.#sourcesOf([check])
+      return sources.every(({ id, status }) => id === markerId || isReady(status))
+        ? undefined
+        : { check, reason: 'status' }
+    }
+    if (!isReady(check.status)) return { check, reason: 'status' }
     const kind = check.definition?.kind
     // The restart of one application does not affect the checks of its node.
     const needsRun =
@@ -111,16 +121,16 @@ export class Recovery implements RecoveryWaits {
     return [...(kind.service === '' ? [] : health.checksOfService(kind.service)), ...health.checksOfService('')]
   }
 
-  /**
-   * Returns the status that a check would have without some others. An alias of this node mirrors maintenance mode too.
-   * @param ignored also gets the IDs of the visited checks, since aliases can mirror each other
-   */
-  #statusWithout(check: LocalCheck, ignored: Set<string>): CheckStatus {
-    if (ignored.has(check.id)) return 'passing'
-    ignored.add(check.id)
-    const mirrored = this.#mirroredBy(check)
-    if (mirrored === undefined) return check.status
-    return mirrored.map(other => this.#statusWithout(other, ignored)).reduce(worstStatus, 'passing')
+  /** Returns the checks whose status the given ones have in the end. Aliases of this node can mirror each other. */
+  #sourcesOf(checks: readonly LocalCheck[]): readonly LocalCheck[] {
+    const reached = new Map(checks.map(check => [check.id, check]))
+    const sources: LocalCheck[] = []
+    for (const check of reached.values()) {
+      const mirrored = this.#mirroredBy(check)
+      if (mirrored === undefined) sources.push(check)
+      for (const other of mirrored ?? []) if (!reached.has(other.id)) reached.set(other.id, other)
+    }
+    return sources
   }
 
   #isHealthy(status: CheckStatus): boolean {

@@ -1,10 +1,18 @@
 import t, { type Test } from 'tap'
-import type { UnreadyCheck } from '../../../src/agent/api.js'
 import type { Agent } from '../../../src/agent/index.js'
 import { until } from '../../support/until.js'
 import { agentDirs, startNode } from '../node.js'
 
 const ttl = { ttl: '1h', status: 'passing' }
+const { signal } = new AbortController()
+
+/** The agent's timers do not keep the process alive. */
+function finished<Result>(wait: Promise<Result>): Promise<Result> {
+  const keepAlive = setInterval(() => undefined, 1000)
+  return wait.finally(() => {
+    clearInterval(keepAlive)
+  })
+}
 
 /** Returns the IDs of the checks that prevent the end of maintenance mode, while applications report these statuses. */
 async function obstacles(
@@ -12,11 +20,9 @@ async function obstacles(
   serviceId: string | undefined,
   reports: Record<string, 'passing' | 'warning' | 'critical'>,
 ) {
-  let unready: readonly UnreadyCheck[] | undefined
-  void agent.recovery.untilPassing(serviceId, 300, new AbortController().signal).then(result => (unready = result))
+  const unready = agent.recovery.untilPassing(serviceId, 300, signal)
   await Promise.all(Object.entries(reports).map(([id, status]) => agent.reportTtl(id, status, '')))
-  await until('the wait has ended', () => unready !== undefined)
-  return unready?.map(({ check }) => check.id).sort()
+  return (await finished(unready)).map(({ check }) => check.id).sort()
 }
 
 for (const serviceId of ['web', undefined])
@@ -63,10 +69,20 @@ async function startWithAlias(t: Test, alias: (nodeId: string) => object) {
 }
 
 for (const [how, node] of Object.entries({ 'no node': () => '', 'its name': () => 'N1', 'its ID': (id: string) => id }))
-  void t.test(`an alias of this node with ${how} counts with the status that it will have after the drain`, async t => {
+  void t.test(`the end of a node's drain does not wait for an alias of this node with ${how}`, async t => {
     const agent = await startWithAlias(t, id => ({ alias_service: 'db', alias_node: node(id) }))
     t.strictSame(await obstacles(agent, undefined, { up: 'passing' }), [])
-    t.strictSame(await obstacles(agent, undefined, { up: 'warning' }), ['direct', 'indirect', 'up'])
-    await agent.setMaintenance('db', true, '')
-    t.strictSame(await obstacles(agent, undefined, { up: 'passing' }), ['direct', 'indirect'], 'db stays drained')
+    t.strictSame(await obstacles(agent, undefined, { up: 'warning' }), ['up'])
   })
+
+void t.test('an alias of a service that stays drained holds only the end of its own drain', async t => {
+  const agent = await startWithAlias(t, () => ({ alias_service: 'db' }))
+  for (const id of ['db', 'proxy']) await agent.setMaintenance(id, true, '')
+  t.strictSame(await obstacles(agent, undefined, { up: 'critical' }), [])
+  await agent.setMaintenance(undefined, false, '')
+  t.ok(await finished(agent.recovery.untilServed(undefined, 10_000, signal)))
+  await agent.reportTtl('up', 'passing', '')
+  t.strictSame(await obstacles(agent, 'proxy', {}), ['indirect'])
+  await agent.setMaintenance('db', false, '')
+  t.strictSame(await obstacles(agent, 'proxy', {}), [])
+})
