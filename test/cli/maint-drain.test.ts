@@ -59,6 +59,12 @@ void t.test('a drain that cannot be undone says that maintenance mode may be on'
   t.match(result, { code: 1, err: /may be on, but is not confirmed: the lock of the drain was lost/ })
 })
 
+void t.test('a drain says once that it waits for the lock', async t => {
+  const taken = Array.from({ length: 7 }, () => ({ body: 'false' }))
+  const { code, err } = await drain(t, { [`PUT ${kvPath('muster/drain')}`]: inTurn(...taken, { body: 'true' }) })
+  t.match({ code, err }, { code: 0, err: /^Waiting: another drain holds the lock muster\/drain;.*\n$/ })
+})
+
 void t.test("a session gets the servers' minimum TTL if that is longer", async t => {
   const tooShort = { status: 500, body: "Invalid Session TTL '10000000000', must be between [1m30s=24h0m0s]" }
   const { code, requests } = await drain(t, { 'PUT /v1/session/create': inTurn(tooShort, { body: { ID: 's' } }) })

@@ -41,15 +41,19 @@ export async function drain(target: Target, options: DrainOptions, io: Io): Prom
   const deadline = commandClock.monotonic() + options.waitMs
   let names: readonly string[] = []
   let short: Shortfall | undefined
-  for (let shown = ''; ;) {
+  let shown = ''
+  const show = (obstacle: string): void => {
+    if (obstacle !== shown) io.err(`Waiting: ${printable(obstacle)}\n`)
+    shown = obstacle
+  }
+  for (;;) {
     let obstacle: string
     try {
       names = await serviceNames(target)
       // A waiting drain takes the lock only when it has a chance.
       short = short && (await firstShortfall(target, [short.name], options.minimum))
-      short ??= await withDrainLock(target.client, Math.max(deadline, commandClock.monotonic() + graceMs), confirm =>
-        drainIfSafe(target, names, options, confirm),
-      )
+      const wait = { deadline: Math.max(deadline, commandClock.monotonic() + graceMs), onLongWait: show }
+      short ??= await withDrainLock(target.client, wait, confirm => drainIfSafe(target, names, options, confirm))
       if (short === undefined) return
       obstacle = short.text
     } catch (error) {
@@ -58,8 +62,7 @@ export async function drain(target: Target, options: DrainOptions, io: Io): Prom
     }
     const remainingMs = deadline - commandClock.monotonic()
     if (remainingMs <= 0) throw new MusterError('CLI_NOT_DRAINED', `maintenance mode was not enabled: ${obstacle}`)
-    if (obstacle !== shown) io.err(`Waiting: ${printable(obstacle)}\n`)
-    shown = obstacle
+    show(obstacle)
     await pause(commandClock, Math.min(pollMs.minimum, remainingMs))
   }
 }
