@@ -27,7 +27,7 @@ const cycleWarning = (cycle: readonly string[], at: Origin | undefined): Diagnos
   code: 'alias-circle',
   ...(at === undefined ? {} : { at }),
   message: cycleMessage(cycle),
-  hint: 'give one of them a check that tests something',
+  hint: 'remove one of the aliases; once one of these services is critical or drained, they keep each other critical',
 })
 
 /** The message for a cycle, shared by config files and the API. */
