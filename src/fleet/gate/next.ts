@@ -60,7 +60,7 @@ function afterLoad(before: GateState, { now, revisions, firstChangeAt = now }: E
 const withCopy = (state: GateState, startedAt: number): GateState => ({
   ...state,
   checks: blamedFailures(state.checks, startedAt),
-  deployment: state.deployment.phase === 'applying' ? { phase: 'none' } : state.deployment,
+  deployment: state.deployment.phase === 'arrived' ? state.deployment : { phase: 'none' },
 })
 
 function afterObservation(before: GateState, { readings, observation }: EventOf<'observed'>): GateState {
@@ -87,7 +87,9 @@ function afterPoll(before: GateState, { busy, obstacles }: Progress): GateState 
   const pending = before.pending.filter(step => busy[step] || (step === 'sync' && isUnsynced))
   const isApplied = pending.length === 0 && obstacles?.length === 0
   const waiting = { ...before, pending }
-  const state = isApplied ? withRunningRevisions(withRerun(waiting)) : withEarlyBlame(waiting)
+  // A template that fails is pending too.
+  const isBlocked = (obstacles?.length ?? 0) > 0 && pending.every(step => step === 'template')
+  const state = isApplied ? withRunningRevisions(withRerun(waiting)) : withStall(withEarlyBlame(waiting), isBlocked)
   const { revisionAge, templateLag, ...report } = reportOf(state)
   const hasCurrentTemplates = areTemplatesCurrent(templateLag, revisionAge)
   const isVerified = report.checks.length === 0 && (report.external?.suspects.length ?? 0) === 0
@@ -105,6 +107,17 @@ function withEarlyBlame(state: GateState): GateState {
   if (deployment.phase !== 'arrived' || !state.areChecksRunning) return state
   const { startedAt } = deployment
   return { ...state, checks: blamed(checks, startedAt, readings.now), deployment: { phase: 'applying', startedAt } }
+}
+
+/** A stall can last for days. The deployment is not to blame for what fails meanwhile, even if it is applied later. */
+function withStall(state: GateState, isBlocked: boolean): GateState {
+  const { deployment, checks, readings } = state
+  if (!isBlocked || !state.areChecksRunning || deployment.phase === 'none') return state
+  return {
+    ...state,
+    checks: deployment.phase === 'stalled' ? checks : blamed(checks, deployment.startedAt, readings.now),
+    deployment: { phase: 'stalled', startedAt: readings.now },
+  }
 }
 
 /** Only results from now on count for a new revision, since a template or a removal can break a check too. */

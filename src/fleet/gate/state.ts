@@ -16,6 +16,8 @@ export type Deployment =
   | { readonly phase: 'arrived'; readonly startedAt: number }
   /** The checks that passed are suspect, and the files are not applied yet. */
   | { readonly phase: 'applying'; readonly startedAt: number }
+  /** A problem prevents the rest from being applied. The rest cannot have started before `startedAt`. */
+  | { readonly phase: 'stalled'; readonly startedAt: number }
 
 /** What the agent measures for each observation. */
 export interface Readings {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ObservedCheck } from '../../../src/model/observed-check.js'
 import { RunRecord } from '../../../src/model/run-record.js'
-import { checkOf, Gate } from './support.js'
+import { checkOf, Gate, idle } from './support.js'
 
 /** An agent with one check, which a script of words drives. Time advances with each word. */
 function machine(kind: ObservedCheck['kind']) {
@@ -38,6 +38,8 @@ function machine(kind: ObservedCheck['kind']) {
     'write': () => (writtenAt = [gate.now]),
     'apply': () => [observe(), gate.poll()],
     'stall': () => gate.poll({ obstacles: ['an invalid file'] }),
+    'misrender': () => gate.poll({ obstacles: ['a failed template'], busy: { ...idle, template: true } }),
+    'render': () => gate.poll({ busy: { ...idle, template: true } }),
     'revision': () => [words.arrive?.(), words.apply?.()],
     'deregister': () => (isStopped = true),
     'reload': () => [(isStopped = false), (state.runs = new RunRecord())],
@@ -107,6 +109,11 @@ const table = [
   ['polled', 'pass empty fail return fail', 'holds failed'],
   ['polled', 'pass arrive stall pass fail empty apply revision fail', 'failed-earlier'],
   ['polled', 'pass arrive stall fail empty apply revision fail', 'holds failed'],
+  ['polled', 'pass arrive stall pass fail stall apply fail', 'failed-earlier'],
+  ['polled', 'pass arrive stall pass stall fail apply fail', 'holds failed'],
+  ['polled', 'pass arrive misrender pass fail misrender render apply fail', 'failed-earlier'],
+  ['polled', 'pass arrive misrender pass render fail render apply fail', 'holds failed'],
+  ['polled', 'pass arrive render pass stall fail stall apply fail', 'holds failed'],
   ['polled', 'pass empty return', 'holds not-run'],
   ['polled', 'pass empty revision pass fail', 'failed-earlier'],
   ['polled', 'pass fail empty write revision fail', 'failed-earlier'],
