@@ -35,9 +35,18 @@ const hasHostDirectory = (service: Service): boolean => onAgent(service) && serv
 function addCheck(draft: Draft, check: Check, services = draft.services(hasRoom)): void {
   const isFirst = draft.choices.chance(0.3)
   for (const service of services) {
-    for (const ttl of service.checks.filter(isTtl)) ttl.id = checkId(service, ttl)
+    for (const ttl of service.checks.filter(isTtl)) ttl.id ??= ttl.reportedId ?? checkId(service, ttl)
     service.checks.splice(isFirst ? 0 : service.checks.length, 0, structuredClone(check))
   }
+}
+
+function renumberTtl(draft: Draft, added: Check): void {
+  for (const { checks } of draft.services(({ checks }) => checks.some(isTtl))) checks.push(structuredClone(added))
+}
+
+function newTtlCheck(draft: Draft): Check {
+  const id = `heartbeat-${draft.choices.serial()}`
+  return { ...draft.ttlCheck(id), id, options: { status: 'passing' } }
 }
 
 function assign<Target extends object>(targets: readonly Target[], change: Partial<Target>): void {
@@ -114,8 +123,10 @@ export const harmlessEdits = {
     addCheck(draft, draft.check('alias'))
   },
   'add a TTL check': draft => {
-    const id = `heartbeat-${draft.choices.serial()}`
-    addCheck(draft, { ...draft.ttlCheck(id), id, options: { status: 'passing' } })
+    addCheck(draft, newTtlCheck(draft))
+  },
+  'renumber a TTL check': draft => {
+    renumberTtl(draft, draft.polledCheck())
   },
   'add an advisory check that fails': draft => {
     addCheck(draft, { ...draft.polledCheck(), isBroken: true, options: { interval: '2s', advisory: true } })
@@ -205,9 +216,8 @@ export const harmfulEdits = {
   'give a service a wrong port': draft => {
     assign(draft.services(onAgent), { port: closedPort })
   },
-  'renumber a TTL check': draft => {
-    const check = draft.polledCheck()
-    for (const { checks } of draft.services(({ checks }) => checks.some(isTtl))) checks.push(structuredClone(check))
+  'renumber a TTL check with a second one': draft => {
+    renumberTtl(draft, newTtlCheck(draft))
   },
   'rename a TTL check': draft => {
     const services = draft.services(({ checks }) => checks.some(isTtl))

@@ -81,9 +81,16 @@ export function tagsOf({ key, node, service }: Instance, { primary, down }: Cond
   return isPrimary ? [...service.tags, 'primary'] : service.tags
 }
 
+/** A report to the generated ID without a number also reaches a renumbered check, if it is the only TTL check. */
+function receivesReports(check: Check, service: Service): boolean {
+  const isOnlyTtl = service.checks.every(other => other === check || other.kind !== 'ttl')
+  const unnumberedId = checkId({ ...service, checks: [check] }, check)
+  return check.reportedId === checkId(service, check) || (isOnlyTtl && check.reportedId === unnumberedId)
+}
+
 function isBroken(check: Check, service: Service, loaded: Repository): boolean {
   if (check.isBroken === true || check.script?.isBroken === true) return true
-  if (check.kind === 'ttl') return checkId(service, check) !== check.reportedId
+  if (check.kind === 'ttl') return !receivesReports(check, service)
   if (check.kind === 'alias') return !ofType(loaded, 'service').some(({ id, name }) => (id ?? name) === aliasTarget)
   const usesPort = check.target !== 'stable' && networkKinds.some(kind => kind === check.kind)
   return usesPort && !portsOf(service.name).includes(service.port)
