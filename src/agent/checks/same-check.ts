@@ -14,6 +14,10 @@ const identities = new WeakMap<CheckDefinition, CheckIdentity>()
 
 const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url').slice(0, 10)
 
+/** Leaves out the address and port of the service. Only an HTTP check has more in its target, such as a path. */
+const relativeTargetOf = ({ kind, written }: CheckDefinition): string =>
+  digestOf({ ...kind, interval: 0, timeout: 0, address: '', url: written.HTTP })
+
 /** TTL checks have no target, so their names and notes tell them apart. */
 export function identityOf(definition: CheckDefinition): CheckIdentity {
   const known = identities.get(definition)
@@ -26,6 +30,7 @@ export function identityOf(definition: CheckDefinition): CheckIdentity {
     type: kind.type,
     hash: digestOf([kind, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical, labels]),
     ...('interval' in kind && { target: digestOf({ ...kind, interval: 0, timeout: 0 }) }),
+    ...(definition.followsService === true && { relativeTarget: relativeTargetOf(definition) }),
   }
   identities.set(definition, identity)
   return identity
@@ -40,6 +45,8 @@ const criteria: readonly ((check: IdentifiedCheck) => readonly string[])[] = [
   check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.hash],
   check => [check.id, check.serviceId, check.target ?? check.hash],
   check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.target ?? check.hash],
+  check => [check.id, check.serviceId, check.relativeTarget ?? check.hash],
+  check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.relativeTarget ?? check.hash],
   check => [check.id, check.serviceId, check.type],
   check => [check.id, check.hash],
 ]

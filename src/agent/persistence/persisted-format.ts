@@ -43,6 +43,8 @@ export interface CheckIdentity {
   readonly hash: string
   /** The hash of a polled check without its times and thresholds. */
   readonly target?: string
+  /** Like `target`, for a relative check. It stays the same when the service gets another address or port. */
+  readonly relativeTarget?: string
 }
 
 /**

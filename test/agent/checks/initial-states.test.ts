@@ -57,6 +57,23 @@ for (const isStopped of [false, true])
     }
   })
 
+t.test('a relative check retains its own result if its ID changes while its service moves', async t => {
+  const ready = { HTTP: '/ready', Interval: '10s' }
+  const live = { HTTP: '/live', Interval: '10s' }
+  const port = { TCP: 'true', Interval: '10s' }
+  const before = serviceFromApi({ Name: 'web', Port: 80, Checks: [ready, live, port] }, settingsWith(), '')
+  const after = serviceFromApi({ Name: 'web', Port: 81, Checks: [live, port] }, settingsWith(), '')
+  for (const isStopped of [false, true]) {
+    const start = restarter(t)
+    let agent = await start(before)
+    for (const [at, { id }] of before.checks.entries()) agent.local.setStatus(id, 'passing', String(at))
+    if (isStopped) agent = await start(after)
+    else agent.declare(after)
+    const outputs = after.checks.map(({ id }) => agent.local.checks().get(id)?.output)
+    t.strictSame(outputs, ['1', '2'], isStopped ? 'stopped' : 'running')
+  }
+})
+
 t.test('an edit of the declared status applies only to a check that has no result', async t => {
   for (const check of [tcp(1), ttl('a')])
     for (const [hasResult, expected] of [
