@@ -67,6 +67,7 @@ function taskOf(names) {
 function hasChosenLength(file) {
   const { MODEL_STEPS, OPERATIONS, OPERATIONS_SHORTEN, TEST_SEED } = process.env
   if (file.startsWith('test/system/deployments/job/')) return isLong(file)
+  if (file.startsWith('test/system/combinations/')) return isLong(file)
   return Boolean(
     file.startsWith('test/system/operations/')
       ? isLong(file) || OPERATIONS || OPERATIONS_SHORTEN || TEST_SEED
