@@ -1,5 +1,5 @@
 import { served } from './dns.js'
-import { checkStatus, isHealthy } from './health.js'
+import { checkStatus, isHealthy, mirroredBy } from './health.js'
 import { checkId, decidingChecks, instancesOf, isLocal, names, wholeNode } from './state.js'
 import type { Check, Instance, State, Warning } from './state.js'
 
@@ -58,6 +58,9 @@ export function undrainVerdict(state: State, target: string): Verdict {
   const returning = coveredBy(state, target).filter(instance => !after.drains.has(instance.id))
   const warnings = state.drains.get(target) ?? []
   const verdictOf = (instance: Instance, check: Check): Verdict => {
+    // The target of such an alias either returns too, or stays drained.
+    const [mirrored] = mirroredBy(after, instance, check)
+    if (target === wholeNode && mirrored !== undefined && isLocal(mirrored)) return 'succeeds'
     const status = checkStatus(after, instance, check)
     if (status === 'passing') return 'succeeds'
     if (status === 'critical' || state.dns.onlyPassing) return 'fails'
