@@ -27,6 +27,7 @@ import type {
 import type { ChangedChecks } from './checks/check-changes.js'
 import { observeChecks, rerunChecks } from './checks/observed-checks.js'
 import { failingAdvisoryChecks, retainedChecks } from './checks/reported-checks.js'
+import { readinessIn, type Phase } from './phase.js'
 import type { ReapedService } from './registrations.js'
 import { assertScriptAllowed } from './sources/api/scripts.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
@@ -52,7 +53,7 @@ export class Agent implements AgentApi {
   readonly #overrideListeners: (() => void)[] = []
   readonly #leaveListeners: (() => void)[] = []
   #isSettled = false
-  #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
+  #phase: Phase = 'starting'
 
   /** Nothing runs before {@link start}. */
   constructor(deps: AgentDependencies) {
@@ -205,18 +206,7 @@ export class Agent implements AgentApi {
   }
 
   readiness(): Readiness {
-    switch (this.#phase) {
-      case 'ready':
-        return { ready: true }
-      case 'starting':
-        return { ready: false, reason: 'the agent is starting' }
-      case 'syncing':
-        return { ready: false, reason: 'the local state has not been synced to the catalog yet', restored: true }
-      case 'leaving':
-        return { ready: false, reason: 'the agent is leaving', ending: true }
-      case 'closed':
-        return { ready: false, reason: 'the agent has stopped', ending: true }
-    }
+    return readinessIn(this.#phase)
   }
 
   settled(): Readiness {
