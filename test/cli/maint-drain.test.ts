@@ -54,12 +54,12 @@ void t.test('a drain does not end a maintenance mode that it has found', async t
   t.match(result, { code: 1, switches: /^true$/ })
 })
 
-void t.test('a drain that cannot be undone says that maintenance mode may be on', async t => {
+void t.test('a drain that cannot be undone reports that maintenance mode may be on', async t => {
   const result = await drain(t, { ...losesLockAfterwards(), [maintenance]: inTurn({}, { status: 500 }) })
   t.match(result, { code: 1, err: /may be on, but is not confirmed: the lock of the drain was lost/ })
 })
 
-void t.test('a drain says once that it waits for the lock', async t => {
+void t.test('a drain reports once that it waits for the lock', async t => {
   const taken = Array.from({ length: 7 }, () => ({ body: 'false' }))
   const { code, err } = await drain(t, { [`PUT ${kvPath('muster/drain')}`]: inTurn(...taken, { body: 'true' }) })
   t.match({ code, err }, { code: 0, err: /^Waiting: another drain holds the lock muster\/drain;.*\n$/ })

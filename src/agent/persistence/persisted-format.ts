@@ -18,7 +18,7 @@ export interface CheckOwner {
 
 /**
  * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
- * milliseconds. `Warnings` has the checks that had a warning at that time. Both are missing in data from older versions.
+ * milliseconds. `Warnings` has the checks that had a warning then. Both are missing in data from older versions.
  * `InheritedFrom` is the position of a declared check that an overridden service retains.
  */
 export type PersistedCheck =

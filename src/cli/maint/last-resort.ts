@@ -1,5 +1,5 @@
 // Applies the rule of `dns_config.serve_critical` to the entries of `/v1/health/service`. Pure.
-import { servedInAnswer, unhealthyState, type ServeCritical } from '../../model/catalog/serve-critical.js'
+import { servedForQuery, unhealthyState, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { instanceAddressInFamily, recordKindOf, type Family } from '../../model/catalog/served-addresses.js'
 import { defaultPriority } from '../../model/catalog/service-fields.js'
 import { addressed } from '../services/service-address.js'
@@ -18,10 +18,10 @@ export function servedRows(
   })
   const recordIn = (family: Family, { Service, Node }: HealthRow) =>
     recordKindOf(instanceAddressInFamily(addressed(Service), addressed(Node), family))
-  const answers = [
-    servedInAnswer(candidates, setting, () => 'record'),
-    servedInAnswer(candidates, setting, ({ row }) => recordIn(4, row)),
-    servedInAnswer(candidates, setting, ({ row }) => recordIn(6, row)),
+  const results = [
+    servedForQuery(candidates, setting, () => 'record'),
+    servedForQuery(candidates, setting, ({ row }) => recordIn(4, row)),
+    servedForQuery(candidates, setting, ({ row }) => recordIn(6, row)),
   ]
-  return new Set(answers.flat().map(({ row }) => row))
+  return new Set(results.flat().map(({ row }) => row))
 }

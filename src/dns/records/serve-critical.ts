@@ -1,6 +1,6 @@
 // Applies `dns_config.serve_critical` to the instances of a name.
 import type { Instance } from '../../catalog/index.js'
-import { servedInAnswer, type InstanceHealth, type ServeCritical } from '../../model/catalog/serve-critical.js'
+import { servedForQuery, type InstanceHealth, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { priorityOf } from './health.js'
 
 export interface ServedInstances {
@@ -28,7 +28,7 @@ export function servedInstances(
   if (setting === false) return { instances: instances.filter(one => healthOf(one) === 'healthy'), unhealthy: none }
   const all = instances.map(instance => ({ instance, health: healthOf(instance), priority: priorityOf(instance) }))
   const inService = all.filter(({ health }) => health !== 'out-of-service')
-  const chosen = servedInAnswer(inService, setting, ({ instance }) => recordOf(instance))
+  const chosen = servedForQuery(inService, setting, ({ instance }) => recordOf(instance))
   const priorities = new Map(chosen.map(({ instance, priority }) => [instance, priority]))
   const selected: Instance[] = []
   const unhealthy = new Set<Instance>()

@@ -67,7 +67,7 @@ export function served<One extends Candidate>(candidates: readonly One[], settin
  * Like {@link served}, for one DNS answer. A percentage counts only the candidates that can be in that answer.
  * @param recordOf returns what a candidate contributes; undefined if it has no address of the queried family
  */
-export function servedInAnswer<One extends Candidate>(
+export function servedForQuery<One extends Candidate>(
   candidates: readonly One[],
   setting: ServeCritical,
   recordOf: (candidate: One) => 'record' | 'alias' | undefined,

@@ -41,7 +41,7 @@ export function addressInFamily(entry: Addressed, family: Family, wan = false): 
 export const instanceAddressInFamily = (service: Addressed, node: Addressed, family: Family): string =>
   addressInFamily(service, family) || (service.address === '' ? addressInFamily(node, family) : '')
 
-/** Returns one address for a node or an instance. If DNS serves both families, it is that of the family of `address`. */
+/** Returns one address for a node or an instance. If DNS serves both families, that of `address` decides. */
 export function mainAddress(entry: Addressed, nodeAddress = ''): string {
   const family = familyOf(entry.address || nodeAddress) ?? 4
   return instanceAddressInFamily(entry, { address: nodeAddress }, family)

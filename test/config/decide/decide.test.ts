@@ -113,30 +113,33 @@ for (const [what, rejected] of Object.entries({
   'a script check that is not enabled': { check: { name: 'c', args: ['true'], interval: '1s' } },
   'an invalid service': { service: { name: 'api', port: -1 } },
 }))
-  void t.test(`a file with ${what} applies no setting, and a file that is held back with it says so`, async t => {
-    const load = agent()
-    const dns = { dns_config: { only_passing: true } }
-    const outcome = ({ settings, declared, diagnostics }: ReturnType<typeof load>) => [
-      settings?.dns.onlyPassing,
-      settings?.log.level,
-      [...declared.services.keys()].sort().join(' '),
-      ...diagnostics
-        .filter(({ at }) => at?.file.endsWith('c.json'))
-        .map(({ severity, code, message }) => `${severity} ${code}${message.includes('invalid') ? ' invalid' : ''}`),
-    ]
-    load('start', 0, { 'a.json': services('db', 'web') })
-    const edit = {
-      'a.json': services('web'),
-      'b.json': { ...dns, ...rejected },
-      'c.json': { log_level: 'debug', ...services('db') },
-    }
-    const held = [false, 'info', 'db web', 'warning file-held', 'warning removal-held']
-    const first = load('file-event', 10, edit)
-    t.strictSame(outcome(first), held)
-    t.ok(first.diagnostics.some(({ severity, at }) => severity === 'error' && at?.file.endsWith('b.json')))
-    t.strictSame(outcome(load('start', 0, {})), held, 'after a restart')
-    t.strictSame(outcome(load('reload', 20, { 'b.json': dns })), [true, 'debug', 'db web'])
-  })
+  void t.test(
+    `a file with ${what} applies no setting, and a file that is held back with it gets a warning`,
+    async t => {
+      const load = agent()
+      const dns = { dns_config: { only_passing: true } }
+      const outcome = ({ settings, declared, diagnostics }: ReturnType<typeof load>) => [
+        settings?.dns.onlyPassing,
+        settings?.log.level,
+        [...declared.services.keys()].sort().join(' '),
+        ...diagnostics
+          .filter(({ at }) => at?.file.endsWith('c.json'))
+          .map(({ severity, code, message }) => `${severity} ${code}${message.includes('invalid') ? ' invalid' : ''}`),
+      ]
+      load('start', 0, { 'a.json': services('db', 'web') })
+      const edit = {
+        'a.json': services('web'),
+        'b.json': { ...dns, ...rejected },
+        'c.json': { log_level: 'debug', ...services('db') },
+      }
+      const held = [false, 'info', 'db web', 'warning file-held', 'warning removal-held']
+      const first = load('file-event', 10, edit)
+      t.strictSame(outcome(first), held)
+      t.ok(first.diagnostics.some(({ severity, at }) => severity === 'error' && at?.file.endsWith('b.json')))
+      t.strictSame(outcome(load('start', 0, {})), held, 'after a restart')
+      t.strictSame(outcome(load('reload', 20, { 'b.json': dns })), [true, 'debug', 'db web'])
+    },
+  )
 
 void t.test('a removed relative check stays at the previous port of its service, also across a restart', async t => {
   const load = agent()
