@@ -34,6 +34,7 @@ const fileEdit = (title: string, hosts: Files, files: readonly string[], expecte
 }
 const web = service('web', { check: script('web.sh') })
 const keys = { kv: [{ prefix: 'app/', directory: 'kv' }] }
+const readsKey = template({ contents: '{{ key "app/x" }}' })
 const webWithCheck = (id: string, ttl: string) => ({
   ...service('web', { id }),
   check: { id, name: id, service_id: id, ttl },
@@ -150,6 +151,12 @@ const cases: readonly Case[] = [
     ['hosts/b/kv/x', 'hosts/c/kv/x'],
     'b c|a d',
   ),
+  [
+    'the file of a key is no change of a template that reads the key',
+    checkout({ d: { ...keys, ...readsKey } }, { 'hosts/d/kv/x': '1' }),
+    checkout({ ...onBoth(readsKey), d: { ...keys, ...readsKey } }, { 'hosts/d/kv/x': '2' }),
+    'd|b|a c',
+  ],
   ['OLD may lack the hosts', {}, checkout(onBoth(web)), 'a|b|c d'],
   ['OLD may be invalid', checkout({ b: '{', c: '{' }), checkout(onBoth(web)), 'b|a c d'],
   ['a removed host is not printed', checkout({}, { 'hosts/e/a.json': web }), checkout({ d: web }), 'd|a b c'],

@@ -26,6 +26,8 @@ export interface Definition {
   readonly name: string
   /** The names of the files that it mentions, without directories, which differ between a checkout and a machine. */
   readonly fileNames: ReadonlySet<string>
+  /** The same for the text of a template, where such a word may also be the name of a key. */
+  readonly namesInText?: ReadonlySet<string>
   readonly startsProgram: boolean
   /** What it reads: {@link declaredData}, or the result of {@link hostName}. */
   readonly reads?: readonly string[]
@@ -41,8 +43,8 @@ export function definitionsOf({ load: { declared, contents } }: ConfigVersion): 
     ...[...checks.values()].map(({ definition }) => ofChecks(checkName(definition, declared), [definition])),
     ...[...templates].map(([id, { definition }]) => {
       const { source, contents: text, check, command } = definition
-      const template = defined(`template ${id}`, [source, text, check, command], check.length + command.length > 0)
-      return { ...template, reads: [declaredData] }
+      const template = defined(`template ${id}`, [source, check, command], check.length + command.length > 0)
+      return { ...template, namesInText: fileNamesIn(text), reads: [declaredData] }
     }),
     ...watches.map(watch => {
       const { args, handler, handler_type: type } = watch.written
@@ -73,6 +75,10 @@ function ofChecks(name: string, checks: readonly CheckDefinition[]): Definition 
 }
 
 function defined(name: string, values: unknown, startsProgram = false): Definition {
+  return { name, fileNames: fileNamesIn(values), startsProgram }
+}
+
+function fileNamesIn(values: unknown): ReadonlySet<string> {
   const words = leavesOf(values).flatMap(([, value]) => (typeof value === 'string' ? wordsOf(value) : []))
-  return { name, fileNames: new Set(words.map(word => path.basename(word))), startsProgram }
+  return new Set(words.map(word => path.basename(word)))
 }

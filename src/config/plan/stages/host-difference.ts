@@ -4,7 +4,7 @@ import { isInside } from '../../../lib/fs/paths.js'
 import type { Change, Comparison } from '../compare.js'
 import { serviceNames } from '../service-names.js'
 import type { PlanTarget } from '../targets.js'
-import { checkName, declaredData, definitionsOf, serviceName, watchName } from './definitions.js'
+import { checkName, declaredData, definitionsOf, serviceName, watchName, type Definition } from './definitions.js'
 import type { OtherFiles } from './other-files.js'
 
 export interface ChangedFile {
@@ -64,11 +64,14 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
     losses: [...services.before].filter(name => !services.after.has(name)),
     files: [...files].map(file => {
       const base = path.basename(file)
-      const users = current.filter(({ fileNames }) => fileNames.has(base)).map(({ name }) => mask(name))
       const isKey = [target.before, target.after].some(({ root }) =>
         keySources.some(source => isInside(source, path.resolve(root, file))),
       )
-      const isMentioned = isKey || users.length > 0 || old.some(({ fileNames }) => fileNames.has(base))
+      // The file of a key is often named after it. A template that reads the key does not use that file.
+      const mentions = ({ fileNames, namesInText }: Definition): boolean =>
+        fileNames.has(base) || (!isKey && namesInText?.has(base) === true)
+      const users = current.filter(mentions).map(({ name }) => mask(name))
+      const isMentioned = isKey || users.length > 0 || old.some(mentions)
       return { name: fileName(file, target), users, isMentioned }
     }),
     programs: current.filter(({ startsProgram }) => startsProgram).map(({ name }) => mask(name)),
