@@ -298,6 +298,7 @@ export class Scenario {
       const scriptDirectory = check.script?.isShared === false ? service.directory : ''
       return JSON.stringify([
         key,
+        service.id,
         checkId(service, check),
         service.port,
         scriptDirectory,
