@@ -15,7 +15,12 @@ export const isAlive = ({ Status }: Member): boolean => Status === 1
 const passingAbsences = ['silent', 'restarting', 'no-report']
 const suspectCodes = ['check', 'tag', 'watch', 'template']
 /** The suspects and the problems that declared data can cause. */
-const dataCodes = ['watch', 'template', 'template-failed', 'template-waiting']
+const readersByCode = new Map<string, HostStatus['failingReaders'][number]>([
+  ['watch', 'watch'],
+  ['template', 'template'],
+  ['template-failed', 'template'],
+  ['template-waiting', 'waiting-template'],
+])
 
 /** For a host about which nothing could be read. */
 export const unknownStatus: HostStatus = {
@@ -26,6 +31,7 @@ export const unknownStatus: HostStatus = {
   isUnapplied: false,
   trouble: undefined,
   mayFailOnData: false,
+  failingReaders: [],
 }
 
 /** The fleet status for some hosts, with the conditions of `-ignore-earlier-failures`. */
@@ -39,7 +45,7 @@ type About = Pick<AgentGroup, 'Nodes'>
 const namesAny = ({ Nodes }: About, hosts: readonly string[]): boolean =>
   Nodes.some(node => hosts.some(host => sameName(host, node)))
 
-const isAboutData = ({ Code }: AgentGroup): boolean => dataCodes.includes(Code)
+const isAboutData = ({ Code }: AgentGroup): boolean => readersByCode.has(Code)
 const hasNotRun = ({ Message }: AgentGroup): boolean => Message.endsWith(unmetTexts.notRun)
 
 export const isEmptyRevision = ({ Code, Message }: AgentGroup): boolean =>
@@ -76,6 +82,7 @@ export function hostStatus(host: string, portion: Portion, member: Member | unde
     isUnapplied: unapplied !== undefined,
     trouble: troubles.find(([, applies]) => applies)?.[0],
     mayFailOnData: causes.length > 0 && causes.every(isAboutData),
+    failingReaders: [...suspects, ...problems].flatMap(({ Code }) => readersByCode.get(Code) ?? []),
   }
 }
 

@@ -36,11 +36,11 @@ t.test('the status shows the base of a host, and what an earlier deployment has 
       ['template-failed'],
       { trouble: 'failed', mayFailOnData: true },
     ],
-    [{}, ['template-failed'], { trouble: 'template', mayFailOnData: true }],
+    [{}, ['template-failed'], { trouble: 'template', mayFailOnData: true, failingReaders: ['template'] }],
     [
       { ...runs('def'), ...suspect({ kind: 'watch' }) },
       ['template-waiting'],
-      { trouble: 'failed', mayFailOnData: true },
+      { trouble: 'failed', mayFailOnData: true, failingReaders: ['watch', 'waiting-template'] },
     ],
     [suspect({}), ['template-failed'], { trouble: 'failed', mayFailOnData: false }],
   ]

@@ -40,14 +40,20 @@ const movesWithData = ({ changes, isServer, isUnapplied }: Host): boolean =>
 
 /**
  * A template that fails because of a key cannot recover before the servers have the fix. They may go first if the
- * commit changes none of their own templates and watches, since it then cannot bring them that failure.
+ * commit cannot bring them that failure.
  */
 function mayFixData(hosts: readonly Host[], servers: readonly Host[]): boolean {
-  const readsData = (change: string): boolean => /^(?:template|watch) /.test(change)
+  const failing = new Set(hosts.flatMap(({ failingReaders }) => failingReaders))
+  const mayGetFailure = ({ changes: { edits, readersOfNewKeys = [] } }: Host): boolean =>
+    edits.some(name => {
+      if (name.startsWith('watch ')) return failing.has('watch')
+      const mayWait = failing.has('waiting-template') && !readersOfNewKeys.includes(name)
+      return name.startsWith('template ') && (failing.has('template') || mayWait)
+    })
   return (
     hosts.some(({ mayFailOnData }) => mayFailOnData)
     && hosts.every(({ trouble, mayFailOnData }) => trouble !== 'failed' || mayFailOnData)
-    && !servers.some(({ changes }) => changes.edits.some(readsData))
+    && !servers.some(mayGetFailure)
   )
 }
 

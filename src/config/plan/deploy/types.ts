@@ -30,6 +30,8 @@ export interface HostStatus {
   readonly trouble: 'failed' | 'incomplete' | 'template' | undefined
   /** Whether only templates and watches fail, which declared data may have caused. */
   readonly mayFailOnData: boolean
+  /** Which of them have not succeeded. A template that only waits for a key has shown no error of its own. */
+  readonly failingReaders: readonly ('watch' | 'template' | 'waiting-template')[]
 }
 
 /** A directory in `hosts`, compared with the base of its machine. */

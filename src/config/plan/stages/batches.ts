@@ -15,6 +15,8 @@ export interface HostChanges {
   readonly losses: readonly string[]
   /** The declared data and the hosts that its edited definitions read. */
   readonly needs?: readonly string[]
+  /** Its templates that mention a key which it starts to declare. */
+  readonly readersOfNewKeys?: readonly string[]
   readonly changesData: boolean
 }
 

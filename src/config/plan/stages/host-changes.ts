@@ -15,7 +15,7 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
       if (isMentioned) mentioned.add(name)
       if (programs.length > 0) nearPrograms.add(name)
     }
-  return hosts.map(({ host, edits, removals, gains, losses, files, programs, reads }) => {
+  return hosts.map(({ host, edits, removals, gains, losses, files, programs, reads, readersOfNewKeys }) => {
     const changesOf = ({ name, users }: ChangedFile): readonly string[] => {
       if (!mentioned.has(name) && !nearPrograms.has(name)) return [name]
       const affected = mentioned.has(name) ? users : programs
@@ -25,6 +25,15 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
     const all = new Set([...edits, ...files.flatMap(changesOf)])
     const changesData = all.delete(declaredData)
     const needs = [...new Set(reads.flatMap(([name, source]) => (all.has(name) ? source : [])))]
-    return { host, edits: [...all], removals: [...new Set(removals)], gains, losses, needs, changesData }
+    return {
+      host,
+      edits: [...all],
+      removals: [...new Set(removals)],
+      gains,
+      losses,
+      needs,
+      readersOfNewKeys,
+      changesData,
+    }
   })
 }

@@ -28,6 +28,7 @@ export interface HostDifference {
   readonly programs: readonly string[]
   /** What the new definitions read from other hosts. */
   readonly reads: readonly (readonly [definition: string, source: string])[]
+  readonly readersOfNewKeys: readonly string[]
 }
 
 export function hostDifference(target: PlanTarget, comparison: Comparison, otherFiles: OtherFiles): HostDifference {
@@ -56,6 +57,8 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
   ])
   const keySources = [before, after].flatMap(version => version.keySources())
   const services = serviceNames(comparison)
+  const newKeys = applied.filter(({ op, kind }) => op === 'add' && kind === 'key').map(({ id }) => path.basename(id))
+  const readsNewKey = ({ namesInText }: Definition): boolean => newKeys.some(key => namesInText?.has(key))
   return {
     host: target.host ?? '',
     edits: changed.filter(name => !isRemoved(name)).map(mask),
@@ -76,6 +79,7 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
     }),
     programs: current.filter(({ startsProgram }) => startsProgram).map(({ name }) => mask(name)),
     reads: current.flatMap(({ name, reads = [] }) => reads.map(source => [mask(name), source] as const)),
+    readersOfNewKeys: current.filter(readsNewKey).map(({ name }) => mask(name)),
   }
 }
 

@@ -1,8 +1,10 @@
 import t from 'tap'
-import { decide, type Fleet, type Situation } from './support.js'
+import { decide, hostOf, type Fleet, type Situation } from './support.js'
 
 const failed = { trouble: 'failed' } as const
-const onData = { trouble: 'failed', mayFailOnData: true } as const
+const onData = { trouble: 'failed', mayFailOnData: true, failingReaders: ['template'] } as const
+const waiting = { ...onData, failingReaders: ['waiting-template'] } as const
+const withNewKey = { ...hostOf('s', '> data ~template_t').changes, readersOfNewKeys: ['template t'] }
 const edited = { a: '> ~x', b: '> ~x', c: '> ~x', d: '> ~x' }
 
 const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situation, stages: string])[] = [
@@ -69,7 +71,26 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
     { fields: { a: onData } },
     'a | s',
   ],
-  ['nor if a check has failed too', { a: '', b: '', s: '> data' }, { fields: { a: onData, b: failed } }, 'a b | s'],
+  [
+    'a watch cannot bring it the failure of a template',
+    { a: '', s: '> data ~watch_w' },
+    { fields: { a: onData } },
+    's | a',
+  ],
+  [
+    'a watch can bring it that of a watch',
+    { a: '', s: '> data ~watch_w' },
+    { fields: { a: { ...onData, failingReaders: ['watch'] } } },
+    'a | s',
+  ],
+  ['a template may wait on the server too', { a: '', s: '> data ~template_t' }, { fields: { a: waiting } }, 'a | s'],
+  ['unless its key is new', { a: '', s: '> data' }, { fields: { a: waiting, s: { changes: withNewKey } } }, 's | a'],
+  [
+    'the fix for a key does not precede a failed check',
+    { a: '', b: '', s: '> data' },
+    { fields: { a: onData, b: failed } },
+    'a b | s',
+  ],
   ['a repair copies only to the hosts of -first', edited, { first: ['c', 'b'], isRepair: true }, 'c b'],
 ]
 

@@ -75,6 +75,7 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
     isUnapplied: false,
     trouble: undefined,
     mayFailOnData: false,
+    failingReaders: [],
     ...fields,
   }
 }
