@@ -83,7 +83,7 @@ class Run {
     }
     const { deployed } = this.#runs
     await until('the fleet matches the model', () =>
-      assertSettled(this.#fleet, deployed, this.#conditions).then(() => true),
+      assertSettled(this.#fleet, deployed, this.#conditions, this.#runs.lingering(this.#conditions)).then(() => true),
     )
     await this.#lookUpUntil([deployed])
     const failures = this.#lookups.takeFailures()
@@ -111,7 +111,7 @@ class Run {
 
   /** Looks up the names that have a healthy instance both now and in the given states. */
   #lookUpUntil(states: readonly Deployed[], conditions = this.#conditions, restarting?: Host): Promise<void> {
-    const later = states.map(deployed => servedNames(deployed, conditions))
+    const later = [...states, ...this.#runs.lingering(conditions)].map(deployed => servedNames(deployed, conditions))
     // In a failover, the old primary may lose its tag before the new one has it.
     const isFailover = conditions.primary !== this.#conditions.primary
     const names = [...servedNames(this.#runs.deployed, this.#conditions).keys()].filter(

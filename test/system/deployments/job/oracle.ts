@@ -109,8 +109,14 @@ interface HealthEntry {
  * Throws unless the catalog and the DNS of every agent match the model. The next step starts only then, so a failure
  * that precedes a commit is also known to the agents.
  */
-export async function assertSettled(fleet: Fleet, deployed: Deployed, conditions: Conditions): Promise<void> {
-  const isUncertain = uncertainIn(deployed, conditions)
+export async function assertSettled(
+  fleet: Fleet,
+  deployed: Deployed,
+  conditions: Conditions,
+  lingering: readonly Deployed[],
+): Promise<void> {
+  const tests = [deployed, ...lingering].map(state => uncertainIn(state, conditions))
+  const isUncertain = (node: NodeName, service: string): boolean => tests.some(test => test(node, service))
   for (const name of serviceNames) {
     const entries = await fleet.agent(server).get<HealthEntry[]>(`/v1/health/service/${name}?token=${managementToken}`)
     const actual = entries
@@ -140,7 +146,11 @@ export async function assertSettled(fleet: Fleet, deployed: Deployed, conditions
     for (const host of hosts) {
       const { addresses } = await lookUp(fleet, host, name)
       const actual = certain.filter(node => addresses.includes(fleet.addressOf(node)))
-      assertSame(`the nodes of ${name} on ${host}`, actual, nodes)
+      assertSame(
+        `the nodes of ${name} on ${host}`,
+        actual,
+        nodes.filter(node => certain.includes(node)),
+      )
     }
   }
 }

@@ -50,6 +50,20 @@ export class Runs {
     return deployedBy(this.#received)
   }
 
+  /**
+   * The harmful states whose results may still be in effect. An agent runs a daily check again only when it gets a
+   * revision, and an incomplete copy of the fix has none.
+   */
+  lingering(conditions: Conditions): readonly Deployed[] {
+    return hosts
+      .filter(host => this.#deps.fleet.revisionOn(host) === '')
+      .flatMap(host =>
+        this.#received[host]
+          .map(({ repository }) => ({ ...this.deployed, [host]: repository }))
+          .filter(state => harmsOf(state, conditions).some(harm => harm.host === host)),
+      )
+  }
+
   /** The names whose removal a new commit has to allow. */
   namesAtRisk(repository: Repository, conditions: Conditions): readonly string[] {
     const history = this.#deps.job.commits
