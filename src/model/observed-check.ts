@@ -22,6 +22,8 @@ export interface ObservedCheck {
   readonly runs: Runs
   readonly isCritical: boolean
   readonly isInMaintenance: boolean
+  /** Whether a report to `service:ID` reaches this TTL check. A second TTL check ends that. */
+  readonly hasShortId?: boolean
   /** Set for a check that a file declares, but that a deregistration or an override has stopped. */
   readonly isStopped?: true
 }

@@ -1,5 +1,6 @@
 import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
+import { renamedTtlCheck } from '../../model/catalog/generated-ids.js'
 import { serviceGroup, type CheckListing, type ObservedCheck } from '../../model/observed-check.js'
 import { asFailing, noRuns } from '../../model/run-record.js'
 import { isAdvisory, type LocalCheck } from '../api.js'
@@ -87,6 +88,7 @@ function observeCheck({ local, runner }: RunningChecks, check: LocalCheck, onlyP
     runs: isHarmfulWarning ? asFailing(runner.runsOf(id)) : runner.runsOf(id),
     isCritical: check.status === 'critical' || isHarmfulWarning,
     isInMaintenance: isInMaintenance(local, serviceId),
+    hasShortId: type === 'ttl' && renamedTtlCheck(`service:${serviceId}`, one => local.checksOfService(one)) === id,
   } satisfies ObservedCheck
 }
 

@@ -25,7 +25,10 @@ export function withObservation(
   for (const check of observation.checks) {
     const before = changed.get(check.key) ?? tracked.all.get(check.key)
     if (before === undefined && check.isStopped === true) continue
-    const defined = withStop(withRename(withDefinition(before, check, context), lostTtls), check)
+    const defined = withStop(
+      withLostShortId(withRename(withDefinition(before, check, context), lostTtls), before, check),
+      check,
+    )
     const ran = withRuns(defined, check)
     hasCleared ||= defined.suspicion !== undefined && ran.suspicion === undefined
     const after = context.blamesFailures ? withNewFailureBlamed(defined, ran, check) : ran
@@ -66,6 +69,12 @@ function withRename(tracked: TrackedCheck, lostTtls: ReadonlySet<string | undefi
   return isRenamed ? { ...tracked, suspicion: { ...suspicion, reason: 'renamed' } } : tracked
 }
 
+/** The application may have reported to that ID, so only a later report shows that it still reaches the check. */
+const withLostShortId = (tracked: TrackedCheck, before: TrackedCheck | undefined, check: ObservedCheck): TrackedCheck =>
+  before?.check?.hasShortId === true && check.hasShortId === false
+    ? { ...tracked, suspicion: { reason: 'renamed', since: check.runs.latestAt + 1 } }
+    : tracked
+
 /** A stopped check retains its failure and the blame for it. If it had none, a failure at its return is not new. */
 const withStop = (tracked: TrackedCheck, { isStopped }: ObservedCheck): TrackedCheck =>
   isStopped === true && tracked.failingSince === undefined
@@ -103,7 +112,16 @@ const canBreakUnedited = ({ kind }: ObservedCheck): boolean =>
 const isRerun = ({ kind, isStopped }: ObservedCheck): boolean =>
   (kind === 'polled' || kind === 'tag') && isStopped !== true
 
-const describingFields = ['kind', 'id', 'service', 'node', 'isCritical', 'isInMaintenance', 'isStopped'] as const
+const describingFields = [
+  'kind',
+  'id',
+  'service',
+  'node',
+  'isCritical',
+  'isInMaintenance',
+  'isStopped',
+  'hasShortId',
+] as const
 
 /** Whether an observation may change the finding of a check. Another run with the same result usually does not. */
 function isNews({ check: previous, suspicion }: TrackedCheck, check: ObservedCheck): boolean {

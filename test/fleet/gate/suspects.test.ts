@@ -5,7 +5,14 @@ import { checkOf, Gate, idle } from './support.js'
 
 /** An agent with one check, which a script of words drives. Time advances with each word. */
 function machine(kind: ObservedCheck['kind']) {
-  const state = { id: 'c', version: 0, isCritical: false, isInMaintenance: false, runs: new RunRecord() }
+  const state = {
+    id: 'c',
+    version: 0,
+    isCritical: false,
+    isInMaintenance: false,
+    hasShortId: true,
+    runs: new RunRecord(),
+  }
   let revision = 0
   let isStopped = false
   /** A file that is written again no longer shows its earlier change. */
@@ -32,6 +39,7 @@ function machine(kind: ObservedCheck['kind']) {
     'expire': () => (state.isCritical = true),
     'edit': () => Object.assign(state, { version: state.version + 1, runs: new RunRecord() }),
     'renumber': () => Object.assign(state, { id: 'c:1', runs: kind === 'ttl' ? new RunRecord() : state.runs }),
+    'second-ttl': () => (state.hasShortId = false),
     'arrive': () => [observe(), gate.load(`r${++revision}`, writtenAt)],
     'return': () => [observe(), gate.load(`r${revision}`, writtenAt), words.apply?.()],
     'empty': () => [observe(), gate.load('', writtenAt)],
@@ -145,6 +153,8 @@ const table = [
   ['ttl', 'pass renumber revision', 'holds awaits-report'],
   ['ttl', 'pass renumber revision restart edit revision', 'holds awaits-report'],
   ['ttl', 'pass renumber revision pass', ''],
+  ['ttl', 'pass second-ttl revision', 'holds awaits-report'],
+  ['ttl', 'pass second-ttl revision pass', ''],
   ['tag', 'start fail revision fail', ''],
   ['tag', 'pass empty fail write revision fail', 'holds tag-lost'],
   ['tag', 'pass fail edit revision fail', ''],
