@@ -57,7 +57,9 @@ export class Projection {
     const known = new Set(remaining.map(keyOf))
     const added = [...this.#declarations].flatMap(([key, { hosts, before, after }]): ProjectedInstance | [] => {
       // An unchanged instance that the catalog lacks has been deregistered, and may not return.
-      if (after === undefined || known.has(key) || before?.service === after.service) return []
+      // On a host that has not applied its last commit, that commit may have removed it instead.
+      const isUnchanged = before?.service === after?.service && !hosts.some(({ isUnapplied }) => isUnapplied)
+      if (after === undefined || known.has(key) || isUnchanged) return []
       const service = { id: after.id, name: after.service, tags: [...after.tags, ...after.checkTags], meta: after.meta }
       return { node: this.#nodeAfter({ name: after.node, meta: null }), service, checks: [], live: undefined, hosts }
     })

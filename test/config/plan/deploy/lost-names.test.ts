@@ -91,6 +91,14 @@ t.test('a loss names its hosts, its file and the hosts to which it moves', async
   t.matchStrict(decide({ a: 'x > y', b: 'y > x' }).losses, [{ gainers: ['b'], starter: undefined }])
 })
 
+t.test('a missing instance returns only to a host that has not applied its last commit', async t => {
+  const instances = liveInstances([hostOf('a', 'web >')], {})
+  const lost = (isUnapplied: boolean) =>
+    decide({ a: 'web >', b: 'web' }, { first: ['b'], fields: { b: { isUnapplied } }, live: { instances } }).losses
+      .length
+  t.strictSame([lost(true), lost(false)], [0, 1])
+})
+
 const instance = (service: string) => fc.constantFrom('', '', service, `${service}:t`, `${service}#2`)
 const side = fc.tuple(instance('x'), instance('y')).map(words => words.join(' '))
 const host = fc.record({
