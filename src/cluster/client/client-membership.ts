@@ -305,7 +305,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     await this.#heartbeats.stop()
     const { pool, self } = this.#options
     if (this.#heartbeats.conflict === undefined)
-      await pool.call(method, { id: self().id, info: self(), ...body }, { timeout, mayRetry: true })
+      await pool.callAcrossFailover(method, { id: self().id, info: self(), ...body }, timeout)
   }
 
   async #joinThrough(addresses: readonly string[], reason: JoinReason): Promise<number> {

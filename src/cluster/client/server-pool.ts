@@ -169,6 +169,27 @@ export class ServerPool {
     }
   }
 
+  /**
+   * Like {@link call}, for an idempotent request that no loop repeats. A server that has just been cut off still counts
+   * as current, so the request is repeated for as long as the selector may need to replace that server.
+   */
+  async callAcrossFailover(method: string, body: unknown, timeout: number): Promise<unknown> {
+    const { rpc, clock } = this.#options
+    const replacedBy = clock.monotonic() + this.timings.failoverMs
+    for (;;) {
+      const isLastAttempt = clock.monotonic() >= replacedBy
+      try {
+        return await this.call(method, body, { timeout, mayRetry: true })
+      } catch (error) {
+        const isRejected = error instanceof MusterError && error.status < 500
+        const checked = isLastAttempt || isRejected || this.isDown ? undefined : this.selector.recheck()
+        if (checked === undefined) throw error
+        await checked
+        if (!this.#ranked.some(address => rpc.health(address).state === 'responsive')) throw error
+      }
+    }
+  }
+
   readonly #setClusterId = (id: string | undefined): void => {
     if (id === this.#clusterId) return
     this.#clusterId = id

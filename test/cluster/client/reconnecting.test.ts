@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { ClientMembership, ServerPool } from '../../../src/cluster/index.js'
 import type { RpcClient, RpcServer } from '../../../src/cluster/rpc/index.js'
 import { countMembers, lanMember } from '../../../src/cluster/member-entries.js'
+import { MusterError } from '../../../src/lib/errors.js'
 import { seconds } from '../../../src/lib/time/duration.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryNetwork } from '../../support/memory-rpc.js'
@@ -79,7 +80,7 @@ async function connected(t: Test, ttl: number, others = 0, hasMoved = () => fals
   const killServers = (): void => {
     for (const end of ends) end.close()
   }
-  return { clock, network, rpc, servers, ends, membership, countWithin, silenceServers, killServers }
+  return { clock, network, rpc, pool, servers, ends, membership, countWithin, silenceServers, killServers }
 }
 
 t.test('heartbeats that timed out are not made up for when the servers respond again', async t => {
@@ -141,6 +142,70 @@ t.test('after a change of address, a restart is announced at once and over a new
     await Promise.all([announced, clock.advance(3000)])
     t.equal(events.at(-1), 'restart')
   }
+})
+
+const hangs = () => new Promise(() => undefined)
+type Health = ReturnType<RpcClient['health']>
+interface CutOffServer {
+  respond: () => Promise<unknown>
+  prepare: (health: { selected: Health; others: Health[] }) => void
+}
+const cutOffServers: Record<string, CutOffServer> = {
+  'reports an overload': {
+    respond: hangs,
+    prepare: ({ selected }) => {
+      selected.recordLoad(250)
+    },
+  },
+  'is the only one that had a quorum in an earlier outage': {
+    respond: hangs,
+    prepare: ({ others }) => {
+      for (const health of others) health.hasQuorum = false
+    },
+  },
+  'responds with an error': {
+    respond: () => Promise.reject(new MusterError('CLUSTER_INTERNAL', 'No cluster leader', { status: 500 })),
+    prepare: () => undefined,
+  },
+}
+
+for (const [description, { respond, prepare }] of Object.entries(cutOffServers)) {
+  for (const method of ['restart', 'leave']) {
+    t.test(
+      `a ${method} reaches another server if the selected one has just been cut off and ${description}`,
+      async t => {
+        const { clock, rpc, pool, servers, ends, membership } = await connected(t, 8000)
+        const [selected = '', ...others] = pool.selector.addresses()
+        const cutAt = clock.monotonic()
+        const received: string[] = []
+        for (const [at, { server }] of ends.entries()) {
+          const isCutOff = `${servers[at]?.address}:8301` === selected
+          server.handle('server/age', access, async () => ({ age: isCutOff ? clock.monotonic() - cutAt - 500 : 0 }))
+          server.handle(`member/${method}`, access, isCutOff ? respond : async () => received.push(method))
+        }
+        const stopped =
+          method === 'leave' ? membership.leave() : membership.announceRestart({ grace: seconds(30), leaves: false })
+        const settled = stopped.catch(() => undefined)
+        for (let step = 0; step < 130; step++) {
+          if (clock.monotonic() - cutAt < 2100)
+            prepare({ selected: rpc.health(selected), others: others.map(one => rpc.health(one)) })
+          await clock.advance(100)
+        }
+        await settled
+        t.strictSame(received, [method])
+      },
+    )
+  }
+}
+
+t.test('an agent without servers does not wait to announce its restart', async t => {
+  const { clock, membership, killServers } = await connected(t, 8000)
+  killServers()
+  await clock.advance(10_000)
+  let failure
+  membership.announceRestart({ grace: seconds(30), leaves: false }).catch(error => (failure = error))
+  await clock.advance(1600)
+  t.match(failure, { code: 'CLUSTER_UNREACHABLE' })
 })
 
 t.test('a search for servers queries fewer members in a large cluster', async t => {
