@@ -14,6 +14,7 @@ import {
   type Subscription,
   type StoreWrite,
   type Transaction,
+  type WriteQuota,
 } from '../store/index.js'
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
@@ -23,9 +24,11 @@ import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
 import type { UnreadableHandler } from './table-set.js'
 import type { Session, SessionListener } from './sessions/types.js'
+import { writePriority } from './write-priority.js'
 
 export interface CatalogDeps {
   readonly store: Store
+  readonly quota?: WriteQuota | undefined
   readonly clock: Clock
   /** Called for unreadable values in the store, which are treated as absent. */
   readonly onUnreadable?: UnreadableHandler
@@ -63,6 +66,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   readonly whenLoaded: Promise<void>
   readonly #clock: Clock
   readonly #holdTimeout: Duration
+  readonly #quota: WriteQuota | undefined
   readonly #order = new CommitOrder()
   readonly #loadWaiters = new Set<() => void>()
   readonly #sharedLeases: SharedLeases
@@ -76,6 +80,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   private constructor(
     {
       clock,
+      quota,
       onUnreadable = () => undefined,
       tombstones,
       holdTimeout = defaultHold,
@@ -84,6 +89,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   ) {
     super(clock, onUnreadable, tombstones)
     this.#clock = clock
+    this.#quota = quota
     this.#sharedLeases = new SharedLeases(clock)
     this.#holdTimeout = holdTimeout
     this.whenLoaded = start(this)
@@ -157,10 +163,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
       attempt++
       const position = this.#order.enter(planned)
       let onCommitted: ReturnType<CommitObserver>
+      let bytes = 0
       try {
         if (position.ready !== undefined) await position.ready
         const plan = position.ready === undefined ? planned : this.#plan(command)
         if (!isWrite(plan)) continue
+        bytes = this.#quota?.admit(plan.then, () => writePriority(plan.then, this)) ?? 0
         onCommitted = this.#observer?.(plan.then, cause)
         const { ok, revision } = await this.#commit(store, plan)
         if (ok) onCommitted?.(revision)
@@ -170,6 +178,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
         if (errorCode(error) === 'STORE_UNCERTAIN') onCommitted?.(undefined)
         throw error
       } finally {
+        this.#quota?.settle(bytes)
         position.leave()
       }
     }
@@ -203,7 +212,8 @@ export class Catalog extends CatalogState implements CatalogWrites {
     const store = await this.#opened()
     const commit = async (step: Transaction): Promise<boolean> => {
       this.#assertOpen()
-      const { ok, revision } = await store.commit(step)
+      const bytes = this.#quota?.admit(step.then, () => 'operation') ?? 0
+      const { ok, revision } = await store.commit(step).finally(() => this.#quota?.settle(bytes))
       await this.#waitForRevision(revision)
       return ok
     }

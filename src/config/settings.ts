@@ -306,7 +306,7 @@ export interface Settings {
     readonly password: string
     /** The etcd executable that a server runs. A bare name is looked up on PATH. */
     readonly program: string
-    /** Space quota of the agent's own etcd, in bytes. */
+    /** The size of the agent's own etcd at which applications' writes are rejected, in bytes. */
     readonly quotaBytes: number
   }
 }

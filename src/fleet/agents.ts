@@ -140,7 +140,8 @@ function visibleProblems({ age: reportAge, report }: HeldReport, authorizer: Acl
       AffectsFiles: affectsFiles(code, kind),
       Message: problemText(code, shown, shown === subject ? kind : undefined),
     }
-    return { fields, age: reportAge + age, mayBeEarlier: mayBeEarlierFailure(kind) }
+    // Applications fill the quota, and a deployment must still be able to deliver the fix.
+    return { fields, age: reportAge + age, mayBeEarlier: code === 'etcd-full' || mayBeEarlierFailure(kind) }
   })
   return report.isTruncated ? [...problems, truncation] : problems
 }

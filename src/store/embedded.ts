@@ -22,6 +22,7 @@ import type {
   Transaction,
 } from './store.js'
 import { defaultHistory, WatchHub, type HistoryLimits } from './watch-hub.js'
+import type { WriteQuota } from './write-quota.js'
 
 /** The storage backend of an embedded store. Calls never overlap with a write in progress. */
 export interface StorageEngine {
@@ -49,6 +50,7 @@ export interface OpenedEngine {
   /** The store takes ownership of this map and its values. */
   readonly keys: Map<string, KeyState>
   readonly leases: ReadonlyMap<LeaseId, Duration>
+  readonly quota?: WriteQuota
 }
 
 export interface EmbeddedOptions {
@@ -73,6 +75,7 @@ type IndexedKeyState = { -readonly [Field in keyof KeyState]: KeyState[Field] }
  * batch, so visible data is always durable.
  */
 export class EmbeddedStore implements Store {
+  readonly quota: WriteQuota | undefined
   readonly #engine: StorageEngine
   readonly #index: Map<string, IndexedKeyState>
   /** Sorted index keys, built on the first range request. */
@@ -83,7 +86,8 @@ export class EmbeddedStore implements Store {
   #skippedTo = 0
   #closing: Promise<void> | undefined
 
-  constructor({ engine, revision, keys, leases }: OpenedEngine, options: EmbeddedOptions = {}) {
+  constructor({ engine, revision, keys, leases, quota }: OpenedEngine, options: EmbeddedOptions = {}) {
+    this.quota = quota
     this.#engine = engine
     this.#index = keys
     this.#hub = new WatchHub(revision, after => [...engine.entries(after)], options.history ?? shortHistory)

@@ -1,4 +1,5 @@
 import type { Duration } from '../lib/time/duration.js'
+import type { WriteQuota } from './write-quota.js'
 
 /**
  * The position of a write in the store: a store-wide number that is never 0 and never decreases. The memory and LMDB
@@ -102,6 +103,8 @@ export interface StoreStatus {
  * Keys are non-empty UTF-8 strings and values are bytes. Errors are MusterErrors whose codes start with STORE_.
  */
 export interface Store {
+  /** Set by a store that measures its own space. The caller of `commit` applies it. */
+  readonly quota?: WriteQuota | undefined
   /**
    * Loads all entries at one revision. With `local`, reads local state, which may be stale but does not need a leader.
    */

@@ -1,5 +1,6 @@
 import { statfsSync, type StatsFs } from 'node:fs'
 import path from 'node:path'
+import { diskMargin } from '../../lib/fs/disk-margin.js'
 import type { Problem } from '../../lib/problem.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import type { ProblemSource } from './problem-list.js'
@@ -46,5 +47,5 @@ function diskProblem(subject: string, usage: DiskUsage, neededBytes: number): Pr
   if (free < neededBytes)
     return { code: 'disk-full', subject, cause: `${cause}, and etcd needs 64 MB at a time`, remedy }
   if (free >= low) return undefined
-  return { code: free < low / 10 ? 'disk-full' : 'disk-nearly-full', subject, cause, remedy }
+  return { code: free < diskMargin(usage) ? 'disk-full' : 'disk-nearly-full', subject, cause, remedy }
 }

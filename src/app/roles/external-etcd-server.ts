@@ -4,7 +4,7 @@ import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
 import { expiriesOf, readTlsFiles, systemCas, type KeyMaterial } from '../../lib/tls/index.js'
 import { EtcdFailures } from '../problems/etcd-failures.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
-import { openSharedStore, sharedPeers } from './shared-store.js'
+import { Fullness, openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleDeps } from './role.js'
 import type { ServerBackend } from './server-role.js'
 import { openChangeLog } from './server-change-log.js'
@@ -15,7 +15,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
   const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
   const tls = { ca: (ca ?? systemCas()).join('\n'), ...pair }
-  const quota = { isExhausted: false }
+  const fullness = new Fullness()
   const failures = new EtcdFailures(deps.clock, deps.log.child('store'))
   const expiries = expiriesOf({ ca, cert: pair?.cert }, settings.etcd)
   deps.problems.add(
@@ -30,7 +30,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
   }
   const store = openSharedStore(
     deps,
-    quota,
+    fullness,
     connection,
     sharedPeers(deps, () => catalog),
   )
@@ -43,7 +43,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
     hasLeader: true,
     msSinceQuorum: quorum.msSinceContact,
     loaded: catalog.loaded,
-    isQuotaExhausted: quota.isExhausted,
+    isQuotaExhausted: fullness.isFull,
     now: deps.clock.now(),
     reachable: [deps.nodeId],
   }))

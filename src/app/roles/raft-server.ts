@@ -7,13 +7,14 @@ import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
 import { revertToSingleServer, type RevertDeps } from './revert-to-single-server.js'
 import type { RoleDeps } from './role.js'
-import { divergedDataProblems, etcdProcessProblems, peerProblems, quotaProblems } from '../problems/server-problems.js'
+import { divergedDataProblems, etcdProcessProblems, peerProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { initFileIn } from '../init/init-file.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'
-import { openSharedStore, sharedPeers } from './shared-store.js'
+import { openEtcdQuota, type EtcdQuota } from './etcd-quota.js'
+import { Fullness, openSharedStore, sharedPeers } from './shared-store.js'
 import { openChangeLog } from './server-change-log.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 
@@ -26,11 +27,11 @@ type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   const { settings, nodeId, rpc, clock, log, closers } = deps
   const { cluster } = settings
-  // Whether etcd last reported that it rejects writes for lack of space.
-  const quota = { isExhausted: false }
+  const quota = openEtcdQuota(deps)
+  const fullness = new Fullness(quota.writes)
   const store = deferred<Store>()
-  const process = openProcess(deps)
-  const catalog = openSharedCatalog(deps, store.promise)
+  const process = openProcess(deps, quota)
+  const catalog = openSharedCatalog(deps, store.promise, quota.writes)
   const changeLog = openChangeLog(deps, catalog)
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
@@ -41,7 +42,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     dataDir: settings.dataDir,
     expect: settings.bootstrapExpect,
     etcdProcess: process,
-    openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
+    openStore: connection => openSharedStore(deps, fullness, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
     retryJoin: {
       addresses: targets.addresses,
@@ -98,7 +99,6 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     etcdProcessProblems(process),
     divergedDataProblems(process),
     peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
-    quotaProblems(() => formation.databaseSize, deps.settings.etcd.quotaBytes),
   )
   startFailover(deps, formation, process)
   const quorum = openQuorum(deps, catalog)
@@ -107,7 +107,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     hasLeader: formation.leader.address !== '',
     msSinceQuorum: quorum.msSinceContact,
     loaded: catalog.loaded,
-    isQuotaExhausted: quota.isExhausted,
+    isQuotaExhausted: fullness.isFull,
     isDiskFull: () => isDiskLow(settings.dataDir),
     failures: () => withKeyringOverride([...formation.failures(), ...rpc.rejections.list()], deps),
     lookupFailures: targets.autoJoin?.failures ?? [],
@@ -144,20 +144,13 @@ function startFailover(deps: RoleDeps, formation: OpenedFormation, process: Etcd
   })
 }
 
-function registerRaftMetrics({ metrics, settings }: RoleDeps, formation: OpenedFormation): void {
+function registerRaftMetrics({ metrics }: RoleDeps, formation: OpenedFormation): void {
   metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
     Number(formation.leader.isSelf),
   )
-  metrics.gauge(
-    'etcd.size_bytes',
-    'Bytes of its quota that the local etcd uses',
-    () => formation.databaseSize ?? Number.NaN,
-  )
-  const { quotaBytes } = settings.etcd
-  metrics.gauge('etcd.quota_bytes', 'Quota of the local etcd in bytes (store.etcd.quota)', () => quotaBytes)
 }
 
-function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleDeps): EtcdProcess {
+function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleDeps, quota: EtcdQuota): EtcdProcess {
   const { cluster, etcd, nodeName: node, datacenter } = settings
   return openEtcdProcess({
     program: etcd.program,
@@ -166,7 +159,8 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
     bindAddress: settings.bindAddr,
     advertiseAddress: settings.advertiseAddr,
     port: settings.ports.server,
-    quotaBytes: etcd.quotaBytes,
+    space: quota.space,
+    onStatus: quota.onStatus,
     raftMultiplier: cluster.raftMultiplier,
     ...(identities.raft !== undefined && { identity: { keyring: identities.raft, node, datacenter } }),
     clock,

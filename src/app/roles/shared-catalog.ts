@@ -7,16 +7,21 @@ import {
   type ReadinessSource,
 } from '../../cluster/index.js'
 import { errorMessage, type MusterError } from '../../lib/errors.js'
-import type { Store } from '../../store/index.js'
+import type { Store, WriteQuota } from '../../store/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { readinessProblems } from '../problems/server-problems.js'
 import type { RoleDeps } from './role.js'
 
 /** Opens the catalog of a server that shares its store with other servers. */
-export function openSharedCatalog({ settings, clock, log, closers }: RoleDeps, store: Promise<Store>): Catalog {
+export function openSharedCatalog(
+  { settings, clock, log, closers }: RoleDeps,
+  store: Promise<Store>,
+  quota?: WriteQuota,
+): Catalog {
   const dedupLog = new DeduplicatingLog(log, clock)
   const catalog = Catalog.openDeferred({
     store,
+    quota,
     clock,
     onUnreadable: logUnreadableEntry(log),
     holdTimeout: settings.cluster.rpcHoldTimeout,

@@ -8,23 +8,40 @@ import {
   type EtcdStoreEvent,
   type ReadPeers,
   type Store,
+  type WriteQuota,
 } from '../../store/index.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
+/** Whether writes are rejected for lack of space, by this server's quota or by etcd itself. */
+export class Fullness {
+  isRejectedByEtcd = false
+  readonly #quota: WriteQuota | undefined
+
+  constructor(quota?: WriteQuota) {
+    this.#quota = quota
+  }
+
+  get isFull(): boolean {
+    return this.isRejectedByEtcd || this.#quota?.isExhausted === true
+  }
+}
+
 /**
- * Opens the etcd store. `quota.isExhausted` is whether etcd last reported that it rejects writes for lack of space.
- * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
+ * Opens the etcd store. `isLeaving` is whether this server is leaving the cluster, in which case losing the store is
+ * expected.
  */
 export function openSharedStore(
   { settings, nodeId, clock, log, metrics, onFatal }: RoleDeps,
-  quota: { isExhausted: boolean },
+  fullness: Fullness,
   connection: EtcdConnection,
   peers: ReadPeers,
   isLeaving: () => boolean = () => false,
 ): Store {
   const storeLog = log.child('store')
-  const gauge = metrics.gauge('store.full', '1 while etcd rejects writes because its space quota is exhausted')
+  metrics.gauge('store.full', '1 while etcd rejects writes because its space quota is exhausted', () =>
+    Number(fullness.isFull),
+  )
   return openEtcdStore({
     connection,
     prefix: settings.etcd.prefix,
@@ -33,10 +50,10 @@ export function openSharedStore(
     clock,
     holdTimeout: milliseconds(settings.cluster.rpcHoldTimeout),
     onIncompatible: onFatal,
-    report: event => {
-      if (event.kind === 'full' || event.kind === 'writable') quota.isExhausted = event.kind === 'full'
-      if (event.kind === 'watch-lost' && isLeaving()) storeLog.debug(event.message)
-      else logStoreEvent(event, storeLog, gauge)
+    report: ({ kind, message, hint }) => {
+      if (kind === 'full' || kind === 'writable') fullness.isRejectedByEtcd = kind === 'full'
+      const level = kind === 'watch-lost' && isLeaving() ? 'debug' : levels[kind]
+      storeLog[level](message, hint === undefined ? {} : { remedy: hint })
     },
   })
 }
@@ -61,13 +78,4 @@ const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' 
   'txn-limit-detected': 'info',
   'read-lease-changed': 'debug',
   'read-lease-revoked': 'info',
-}
-
-function logStoreEvent(
-  { kind, message, hint }: EtcdStoreEvent,
-  log: RoleDeps['log'],
-  fullGauge: { set(value: number): void },
-): void {
-  if (kind === 'full' || kind === 'writable') fullGauge.set(kind === 'full' ? 1 : 0)
-  log[levels[kind]](message, hint === undefined ? {} : { remedy: hint })
 }

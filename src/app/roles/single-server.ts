@@ -13,7 +13,7 @@ import { openChangeLog } from './server-change-log.js'
 
 export async function singleServerBackend(deps: RoleDeps, store: Store): Promise<ServerBackend> {
   const { settings, clock, log, closers } = deps
-  const catalog = await Catalog.open({ store, clock, onUnreadable: logUnreadableEntry(log) })
+  const catalog = await Catalog.open({ store, quota: store.quota, clock, onUnreadable: logUnreadableEntry(log) })
   closers.add('catalog', () => {
     catalog.close()
   })
@@ -69,7 +69,9 @@ const singleServerReadiness = (store: Store): ReadinessSource => ({
       }) as const
     try {
       const { writable, reason = '' } = await store.status()
-      return writable ? { writable } : notWritable(reason)
+      if (!writable) return notWritable(reason)
+      store.quota?.sample()
+      return store.quota?.isExhausted === true ? notWritable('its disk has room only for health checks') : { writable }
     } catch (error) {
       return notWritable(errorMessage(error))
     }

@@ -85,9 +85,6 @@ export class EtcdFormation implements OpenedFormation {
     const { context } = this.#deps
     return awaitedVoters(context) === undefined ? context.member.leader : { address: '', isSelf: false }
   }
-  get databaseSize(): number | undefined {
-    return this.#deps.context.member.status?.size
-  }
   failures(): readonly JoinFailure[] {
     const { serverGroup, context, portChecks } = this.#deps
     // The addresses of `retry_join` may be outdated once the server has a cluster.

@@ -63,8 +63,6 @@ export interface Formation {
   readonly operator: ClusterOperator
   /** Returns the `raft` section of `muster info`. */
   stats(): Promise<Readonly<Record<string, string>>>
-  /** Size of the local etcd database in bytes, or undefined while etcd does not respond. */
-  readonly databaseSize: number | undefined
   close(): Promise<void>
 }
 

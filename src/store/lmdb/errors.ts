@@ -34,15 +34,16 @@ export async function causeOfRejection(rejection: unknown): Promise<unknown> {
   }
 }
 
+export const noRoom = (directory: string, reason: string, cause?: unknown): MusterError =>
+  new MusterError('STORE_FULL', `no room to write to the store in ${directory}: ${reason}`, {
+    status: 503,
+    cause,
+    hint: `free space on the disk of ${directory}, or delete keys; no data was lost, and writes resume automatically`,
+  })
+
 /** Converts a write error to STORE_FULL (later writes may succeed) or STORE_FAILED. */
 export function writeFailed(directory: string, cause: unknown): MusterError {
-  if (fullCodes.has(codeOf(cause))) {
-    return new MusterError('STORE_FULL', `no room to write to the store in ${directory}: ${errorMessage(cause)}`, {
-      status: 503,
-      cause,
-      hint: `free space on the disk of ${directory}; no data was lost, and writes resume automatically`,
-    })
-  }
+  if (fullCodes.has(codeOf(cause))) return noRoom(directory, errorMessage(cause), cause)
   return new MusterError('STORE_FAILED', `writing to the store in ${directory} failed: ${errorMessage(cause)}`, {
     status: 503,
     cause,

@@ -12,6 +12,7 @@ import { hideFromChildren } from '../../lib/process/spawn.js'
 import { EmbeddedStore, type EmbeddedOptions, type OpenedEngine } from '../embedded.js'
 import type { KeyState } from '../evaluate-batch.js'
 import { inheritableDescriptors } from './descriptors.js'
+import { diskQuota } from './disk-quota.js'
 import { lmdbEngine } from './engine.js'
 import { corrupt, openFailed } from './errors.js'
 import {
@@ -211,7 +212,7 @@ async function readAll(
     report,
     clock,
   })
-  return { engine, revision: currentRevision, keys, leases }
+  return { engine, revision: currentRevision, keys, leases, quota: diskQuota(database, directory) }
 }
 
 /**

@@ -87,7 +87,7 @@ export class TestServer {
       bindAddress: this.address,
       advertiseAddress: this.address,
       port: 8300,
-      quotaBytes: 2 ** 30,
+      space: { headroom: 2 ** 30, quota: 2 ** 30 },
       raftMultiplier: 1,
       log: new RecordingLog(),
       clock: systemClock,

@@ -102,6 +102,9 @@ class Admin implements EtcdAdmin {
     } catch (error) {
       if (!isCompacted(error)) throw toAdminError(error, this.#endpoints)
     }
+    // etcd reports the freed pages only after two more writes. A short lease writes at its start and at its end, and
+    // creates no revision. A full etcd rejects it.
+    await this.#callWithQuorum(methods.leaseGrant, { TTL: 1 }).catch(() => undefined)
   }
 
   async defragment(): Promise<void> {

@@ -57,7 +57,7 @@ export function baseArguments(
   previousUrls: readonly string[],
   version: string,
 ): readonly string[] {
-  const { directory, name, bindAddress, advertiseAddress, port, quotaBytes, raftMultiplier } = options
+  const { directory, name, bindAddress, advertiseAddress, port, space, raftMultiplier } = options
   const { heartbeat, election } = raftTiming(raftMultiplier)
   // For Go, either wildcard means both families, but only this one also works on a machine without IPv6.
   const listenAddress = bindAddress === '::' ? '0.0.0.0' : bindAddress
@@ -74,7 +74,7 @@ export function baseArguments(
     `--election-timeout=${election}`,
     // A partitioned member must not depose a working leader when it reconnects.
     '--pre-vote',
-    `--quota-backend-bytes=${quotaBytes}`,
+    `--quota-backend-bytes=${space.quota + space.headroom}`,
     // A watch that lags by half an hour reloads; no reader needs older revisions.
     '--auto-compaction-mode=periodic',
     '--auto-compaction-retention=30m',

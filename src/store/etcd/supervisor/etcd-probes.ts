@@ -59,6 +59,7 @@ export class EtcdProbes {
     try {
       const status = await admin.status()
       const { member, leader } = status
+      options.onStatus?.(status)
       compactor.observe(status)
       const list = await admin.members(false)
       const self = list.find(({ id }) => id === member)

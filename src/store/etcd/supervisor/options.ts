@@ -1,6 +1,8 @@
 import type { Clock } from '../../../lib/async/clock.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { EncryptionKey } from '../../../lib/tls/index.js'
+import type { EtcdStatus } from '../../index.js'
+import type { EtcdSpace } from './data/headroom.js'
 
 /** The agent's encryption keyring. Each key yields a CA for the TLS certificates of etcd's peer connections. */
 export interface PeerKeys {
@@ -30,8 +32,9 @@ export interface EtcdProcessOptions {
   /** The address advertised to peers; never a wildcard. */
   readonly advertiseAddress: string
   readonly port: number
-  /** Space quota in bytes. */
-  readonly quotaBytes: number
+  readonly space: EtcdSpace
+  /** Called with each periodic sample of etcd's status. */
+  readonly onStatus?: (status: EtcdStatus) => void
   /** Consul's `performance.raft_multiplier`, 1 to 10, which scales the Raft timeouts. */
   readonly raftMultiplier: number
   /** If absent, peer traffic is plaintext. */

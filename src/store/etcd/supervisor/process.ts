@@ -105,7 +105,7 @@ class EtcdSupervisor implements EtcdProcess {
       directory,
     })
     this.admin = withStreamClosing(admin, { credentials, clock, log })
-    const compactor = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
+    const compactor = new EtcdCompactor({ admin: this.admin, space: options.space, clock, log, metrics })
     const probes = new EtcdProbes({
       options,
       peerUrl,

@@ -72,7 +72,12 @@ void t.test(
         steady,
       ),
     )
-    t.notOk(hasSameFlags(baseArguments({ ...options, quotaBytes: 1 }, plaintextSecurity, [], '3.4.23'), steady))
+    t.notOk(
+      hasSameFlags(
+        baseArguments({ ...options, space: { quota: 1, headroom: 1 } }, plaintextSecurity, [], '3.4.23'),
+        steady,
+      ),
+    )
     t.notOk(
       hasSameFlags(baseArguments({ ...options, bindAddress: '10.0.0.2' }, plaintextSecurity, [], '3.4.23'), steady),
     )

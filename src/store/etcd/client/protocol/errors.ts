@@ -115,8 +115,8 @@ export function toAdminError(error: unknown, endpoints: readonly string[]): Must
   return new MusterError('STORE_REFUSED', `etcd rejected the request: ${details}`, { cause: error })
 }
 
-/** etcd has raised its NOSPACE alarm, or is about to. */
-export const noSpace = (cause: unknown): MusterError =>
+/** etcd has reached the configured quota, or has raised its NOSPACE alarm. */
+export const noSpace = (cause?: unknown): MusterError =>
   new MusterError('STORE_FULL', 'etcd is rejecting writes: its database has reached its quota', {
     status: 503,
     cause,

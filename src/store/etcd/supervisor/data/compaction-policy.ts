@@ -1,4 +1,5 @@
 import type { EtcdStatus, Revision } from '../../../index.js'
+import { reserveOf, usedBytes, type EtcdSpace } from './headroom.js'
 
 /*
  * Decides from samples of etcd's status when to compact or defragment its database, so that it stays within its quota.
@@ -27,7 +28,7 @@ interface GrowthSample {
 }
 
 export interface CompactionState {
-  readonly quota: number
+  readonly space: EtcdSpace
   readonly inUse: number | undefined
   /** Recent samples, oldest first. */
   readonly samples: readonly GrowthSample[]
@@ -44,10 +45,10 @@ export interface CompactionState {
 const leaderThresholds = { grown: 1 / 16, urgent: 1 / 2 }
 const followerThresholds = { grown: 1 / 8, urgent: 5 / 8 }
 /**
- * Fractions of the quota: the bytes in use below which defragmenting pays off, and the file size below which writes may
- * resume.
+ * Fractions of the headroom: the free bytes in the file above which defragmenting pays off, and how far the file may
+ * exceed the quota when the NOSPACE alarm is cleared.
  */
-const quotaShare = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
+const headroomShare = { worthDefragmenting: 1 / 4, safe: 3 / 4 }
 /**
  * `margin` is the recent history that a routine compaction retains: a watch normally lags by seconds at most, and one
  * that lags further reloads. The others are the minimum intervals between urgent compactions and between
@@ -55,8 +56,8 @@ const quotaShare = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
  */
 const durationMs = { margin: 10_000, urgentInterval: 10_000, defragmentInterval: 20_000 }
 
-export const initialCompactionState = (quota: number): CompactionState => ({
-  quota,
+export const initialCompactionState = (space: EtcdSpace): CompactionState => ({
+  space,
   inUse: undefined,
   samples: [],
   compacted: undefined,
@@ -67,14 +68,15 @@ export const initialCompactionState = (quota: number): CompactionState => ({
  * Returns the maintenance step that a sample calls for, if any, and the next state. The first that applies wins:
  * 1. Clear the NOSPACE alarm once the file is small enough.
  * 2. Urgent compaction: discard all history if the database is full or nearing its quota.
- * 3. Defragment a full database.
+ * 3. Defragment a database whose free pages keep it full. The member does not respond meanwhile.
  * 4. Routine compaction: after enough growth, discard all but the recent history.
  */
 export function planCompaction(
   before: CompactionState,
   sample: StatusSample,
 ): { readonly state: CompactionState; readonly step: CompactionStep | undefined } {
-  const { quota, compacted, defragmentedAt } = before
+  const { space, compacted, defragmentedAt } = before
+  const { quota, headroom } = space
   const { at, inUse, size, revision } = sample
   const latest: GrowthSample = {
     at,
@@ -90,23 +92,21 @@ export function planCompaction(
   })
 
   const limits = sample.isLeader ? leaderThresholds : followerThresholds
-  const isFull = sample.alarms.includes('NOSPACE')
-  if (isFull && size < quota * quotaShare.safe) return { state, step: { do: 'disarm' } }
-  const isUrgent = isFull || inUse > quota * limits.urgent
-  if (
-    isUrgent
-    && (compacted === undefined
-      || (at - compacted.doneAt >= durationMs.urgentInterval && revision > compacted.revision))
-  )
+  const hasAlarm = sample.alarms.includes('NOSPACE')
+  if (hasAlarm && size < quota + headroom * headroomShare.safe) return { state, step: { do: 'disarm' } }
+  const isUrgent = hasAlarm || inUse > quota * limits.urgent
+  // Beyond the reserve, only health is written, and its history must not reach etcd's own limit.
+  const intervalMs = !hasAlarm && inUse > quota + reserveOf(space) ? 0 : durationMs.urgentInterval
+  if (isUrgent && (compacted === undefined || (at - compacted.doneAt >= intervalMs && revision > compacted.revision)))
     return compact(latest)
-  // etcd updates the size in use only on the next write, and a full database accepts only deletions. So defragment a
-  // full database once after each compaction, even if little seems to be free: an earlier defragmentation could not
-  // reclaim what that compaction freed.
-  const isWorthDefragmenting =
-    inUse < quota * quotaShare.worthDefragmenting || (compacted?.doneAt ?? 0) >= (defragmentedAt ?? 0)
+  // etcd updates the size in use only on the next write, and with the alarm it accepts only deletions. So defragment it
+  // once after each compaction, even if little seems to be free: an earlier defragmentation could not reclaim what that
+  // compaction freed.
+  const mayHaveFreed = hasAlarm && (compacted?.doneAt ?? 0) >= (defragmentedAt ?? 0)
+  const isFileTooLarge = hasAlarm || usedBytes(space, { size, inUse: 0 }) >= quota
   if (
-    isFull
-    && isWorthDefragmenting
+    isFileTooLarge
+    && (mayHaveFreed || size - inUse > headroom * headroomShare.worthDefragmenting)
     && (defragmentedAt === undefined || at - defragmentedAt >= durationMs.defragmentInterval)
   )
     return { state: { ...state, defragmentedAt: at }, step: { do: 'defragment' } }

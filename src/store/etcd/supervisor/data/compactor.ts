@@ -8,12 +8,12 @@ import {
   type CompactionState,
   type CompactionStep,
 } from './compaction-policy.js'
+import type { EtcdSpace } from './headroom.js'
 
 export interface EtcdCompactorDeps {
   /** Used for operations that may take longer than a probe. */
   readonly admin: EtcdAdmin
-  /** Database quota in bytes. */
-  readonly quota: number
+  readonly space: EtcdSpace
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
@@ -32,7 +32,7 @@ export class EtcdCompactor {
 
   constructor(deps: EtcdCompactorDeps) {
     this.#deps = deps
-    this.#state = initialCompactionState(deps.quota)
+    this.#state = initialCompactionState(deps.space)
     this.#compactions = deps.metrics.counter('etcd.compactions', 'Size-triggered compactions of the local etcd.')
   }
 

@@ -8,11 +8,11 @@ import {
 } from '../../../../../src/store/etcd/supervisor/data/compaction-policy.js'
 import { revision } from '../../../../../src/store/index.js'
 
-const quota = 1600
+const space = { quota: 1600, headroom: 800 }
 
 /** Returns the planned action for each status sample. Samples are two seconds apart by default. */
 function steps(samples: readonly Partial<StatusSample>[]): readonly (CompactionStep | undefined)[] {
-  let state: CompactionState = initialCompactionState(quota)
+  let state: CompactionState = initialCompactionState(space)
   return samples.map((given, i) => {
     const outcome = planCompaction(state, {
       at: i * 2000,
@@ -29,7 +29,7 @@ function steps(samples: readonly Partial<StatusSample>[]): readonly (CompactionS
 }
 const compact = (at: number): CompactionStep => ({ do: 'compact', revision: revision(at) })
 const nothing = undefined
-const full = { alarms: ['NOSPACE'], size: 1600 }
+const full = { alarms: ['NOSPACE'], size: 2400 }
 
 const rows: readonly {
   readonly title: string
@@ -79,7 +79,7 @@ const rows: readonly {
   {
     title: 'a full etcd is compacted and defragmented, and then its NOSPACE alarm is cleared',
     samples: [
-      { ...full, inUse: 1600 },
+      { ...full, inUse: 2400 },
       { ...full, inUse: 1200 },
       { ...full, inUse: 900 },
       { ...full, inUse: 900 },
@@ -90,17 +90,37 @@ const rows: readonly {
   },
   {
     title: 'an etcd full of live keys is not compacted again until the revision changes',
-    samples: Array.from({ length: 30 }, (_, i) => ({ ...full, inUse: 1590, revision: revision(i < 20 ? 9 : 10) })),
+    samples: Array.from({ length: 30 }, (_, i) => ({ ...full, inUse: 2390, revision: revision(i < 20 ? 9 : 10) })),
     expected: Array.from({ length: 30 }, (_, i) =>
       i === 0 ? compact(9) : i === 20 ? compact(10) : i === 1 || i === 21 ? { do: 'defragment' } : nothing,
     ),
   },
   {
     title: 'an etcd that fills up right after a compaction is compacted and defragmented again',
-    samples: [{ inUse: 801 }, ...Array.from({ length: 20 }, () => ({ ...full, inUse: 1590, revision: revision(2) }))],
+    samples: [{ inUse: 801 }, ...Array.from({ length: 20 }, () => ({ ...full, inUse: 2390, revision: revision(2) }))],
     expected: Array.from({ length: 21 }, (_, i) =>
       i === 0 ? compact(1) : i === 5 ? compact(2) : i === 1 || i === 11 ? { do: 'defragment' } : nothing,
     ),
+  },
+  {
+    title: 'an etcd at its quota is not defragmented, because that would stop the results of checks',
+    samples: Array.from({ length: 7 }, () => ({ inUse: 1600, size: 1990 })),
+    expected: [compact(1), nothing, nothing, nothing, nothing, compact(6), nothing],
+  },
+  {
+    title: 'an etcd whose free pages fill half of the headroom is defragmented before the NOSPACE alarm',
+    samples: [1999, 2000, 2000].map(size => ({ inUse: 100, size })),
+    expected: [nothing, { do: 'defragment' }, nothing],
+  },
+  {
+    title: 'beyond the reserve, etcd is compacted at every sample',
+    samples: [1800, 1800, 1801, 1801].map(inUse => ({ inUse })),
+    expected: [compact(1), nothing, compact(3), compact(4)],
+  },
+  {
+    title: 'the NOSPACE alarm that an earlier release raised at the quota is cleared',
+    samples: [{ alarms: ['NOSPACE'], size: 1610, inUse: 1600 }],
+    expected: [{ do: 'disarm' }],
   },
   {
     title: 'automatic etcd compaction does not clear a CORRUPT alarm',

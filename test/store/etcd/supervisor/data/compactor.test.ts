@@ -1,12 +1,13 @@
 import t from 'tap'
 import { milliseconds } from '../../../../../src/lib/time/duration.js'
 import { openEtcdStore } from '../../../../../src/store/index.js'
+import { spaceOf } from '../../../../../src/store/etcd/supervisor/index.js'
 import { RecordingMetrics } from '../../../../support/recording-metrics.js'
 import { until } from '../../../../support/until.js'
 import { openChild } from '../support/child.js'
 
 t.test('a full etcd accepts writes again after automatic compaction, or once keys are deleted', async t => {
-  const etcd = await openChild(t, { quotaBytes: 16 * 1024 * 1024 })
+  const etcd = await openChild(t, { space: { quota: 8 * 1024 * 1024, headroom: 8 * 1024 * 1024 } })
   await etcd.process.start({ how: 'bootstrap' })
   const store = openEtcdStore({
     connection: { endpoints: [etcd.process.endpoint] },
@@ -52,7 +53,7 @@ t.test('a full etcd accepts writes again after automatic compaction, or once key
 
 t.test("overwriting a key repeatedly does not fill etcd's database", async t => {
   const metrics = new RecordingMetrics()
-  const etcd = await openChild(t, { quotaBytes: 256 * 1024 * 1024, metrics })
+  const etcd = await openChild(t, { space: spaceOf(256 * 1024 * 1024), metrics })
   await etcd.process.start({ how: 'bootstrap' })
   const store = openEtcdStore({
     connection: { endpoints: [etcd.process.endpoint] },
@@ -65,11 +66,10 @@ t.test("overwriting a key repeatedly does not fill etcd's database", async t => 
   // Compaction starts 10 s after the database has grown by 1/16 of the quota.
   for (let written = 0; written < 100; written++) await put('large', 1024 * 1024)
   await until('etcd is compacted', () => metrics.values.get('etcd.compactions'))
-  await until('the space is reclaimed', async () => {
-    // etcd updates the size in use only on a write.
-    await put('little', 1)
-    return (await etcd.process.admin.status()).inUse < 40 * 1024 * 1024
-  })
+  await until(
+    'the space is reclaimed without another write',
+    async () => (await etcd.process.admin.status()).inUse < 40 * 1024 * 1024,
+  )
   // On a busy machine etcd warns about slow operations.
   t.strictSame(
     etcd.log.messages('warn').filter(message => !/too long|slow|on time/.test(message)),

@@ -41,7 +41,7 @@ export const childOptions = (
   bindAddress: address,
   advertiseAddress: address,
   port: raftPort,
-  quotaBytes: 2 ** 31,
+  space: { quota: 2 ** 31, headroom: 2 ** 30 },
   raftMultiplier: 5,
   log,
   clock: systemClock,
