@@ -53,7 +53,10 @@ export async function install(context: Context, host: string, { withKeys = true 
     performance: { leave_drain_time: '100ms' },
     service: { name: 'base', port: 80 },
     templates: [{ contents: template, destination: 'rendered', token: machine.token }],
-    ...(state.role === 'server' && { snapshots: { directory: machine.path('backups') } }),
+    ...(state.role === 'server' && {
+      snapshots: { directory: machine.path('backups') },
+      store: { etcd: { quota: 2 ** 26 } },
+    }),
   })
   for (const file of filesOf(state)) await deployFile(context, host, file)
   if (state.role === 'server' && withKeys) await deployKeys(machine, context.after)

@@ -9,6 +9,7 @@ import { fileOperations } from './files.js'
 import { keyOperations } from './keys.js'
 import { lockOperations } from './locks.js'
 import { machineOperations } from './machines.js'
+import { quotaOperations } from './quota.js'
 import { rejectedOperations } from './rejected.js'
 import { restoreOperations } from './restores.js'
 import { serverOperations } from './servers.js'
@@ -26,5 +27,6 @@ export const operations: readonly Operation[] = [
   ...datacenterOperations,
   ...deploymentOperations,
   ...lockOperations,
+  ...quotaOperations,
   ...rejectedOperations,
 ]
