@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 process.on('SIGUSR1', () => undefined)
 
 // SIGHUP must not end an agent that is starting or restarting. No edit is lost, because the agent adds the listener
-// that reloads before it reads its files.
-if (process.argv[2] === 'agent') process.on('SIGHUP', () => undefined)
+// that reloads before it reads its files. The variable stands for nohup: see lib/process/hangup.ts.
+if (process.argv[2] === 'agent' || process.env.MUSTER_IGNORE_SIGHUP === '1') process.on('SIGHUP', () => undefined)
 
 // A small stored value retains the whole pool that it was allocated from, and Node.js 26 has pools of 64 KiB.
 Buffer.poolSize = 8 * 1024

@@ -2,10 +2,11 @@ import { commandClock } from '../lib/async/clock.js'
 import { pause } from '../lib/async/pause.js'
 import { platform, supports } from '../lib/platform/index.js'
 import type { spawn } from '../lib/process/spawn.js'
+import { withoutIgnoredHangup } from '../lib/process/hangup.js'
 
 type ChildProcess = ReturnType<typeof spawn>
 
-const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
+const forwardedSignals = withoutIgnoredHangup(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'])
 /** The forwarded signals that request termination. SIGHUP is excluded because it usually requests a reload. */
 const terminationSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']
 /** Without signals, a child can stop cleanly only on the Ctrl-C of the console that it shares with this process. */

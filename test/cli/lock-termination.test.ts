@@ -4,18 +4,10 @@ import net, { type AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { startAgent } from '../support/agent-process.js'
+import { hasExited } from '../support/processes.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 import { entries, sessions, timeoutMs } from './lock-entries.js'
-
-/** A zombie counts as exited. */
-function hasExited(pid: number): boolean {
-  try {
-    return fs.readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
-  } catch {
-    return true
-  }
-}
 
 /** Accepts requests and never responds. */
 async function startSilentServer(t: Test): Promise<{ readonly port: number; readonly requests: () => number }> {

@@ -27,6 +27,15 @@ export function killAll(pids: readonly number[], signal: NodeJS.Signals = 'SIGKI
 
 export const isRunning = (pid: number): boolean => fs.existsSync(`/proc/${pid}`)
 
+/** A zombie counts as exited. */
+export function hasExited(pid: number): boolean {
+  try {
+    return fs.readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
+  } catch {
+    return true
+  }
+}
+
 function commandLineOf(pid: number): string[] {
   try {
     return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')

@@ -16,6 +16,7 @@ import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-c
 import { Lifecycle, withRestarts } from './lifecycle.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
+import { ignoreOutputErrors } from '../../lib/process/standard-streams.js'
 
 /** Where the agent writes before its log is open. */
 export interface DaemonIo {
@@ -126,14 +127,6 @@ function announceStart(daemon: Daemon, manager: ServiceManager, log: Logger): vo
   log.info('muster agent running!')
   manager.showProblems(log, () => daemon.problems.summary())
   manager.started()
-}
-
-/** Keeps the agent running when the process reading its output pipe exits. */
-function ignoreOutputErrors(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    stream.removeAllListeners('error')
-    stream.on('error', () => undefined)
-  }
 }
 
 function tryReadConfig(flags: ParsedFlags, earlyLog: EarlyLog, io: DaemonIo): StartConfig | undefined {

@@ -40,6 +40,7 @@ const lockRetryMs = 1000
 /** Resolves with the exit code. */
 export async function deploy(invocation: Invocation): Promise<number> {
   const { options, io } = invocation
+  if (!options.isDryRun) io.detachOutput?.()
   const stop = closingController()
   const secondStop = new AbortController()
   const restoreSignals = trapStopSignals(() => {

@@ -10,6 +10,7 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { withLockRules } from './denial.js'
+import { guardChild } from './guard-child.js'
 import { untilLost } from './monitor.js'
 import { Mutex } from './mutex.js'
 import { Semaphore } from './semaphore.js'
@@ -82,6 +83,7 @@ export const command: CliCommand = {
     if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
     const retries = Number(flagValue(flags, 'monitor-retry') ?? (isOn(flags, 'deadline') ? Infinity : 3))
     if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
+    io.detachOutput?.()
     const client = await ApiClient.connect(flags, io)
     const nameFlag = flagValue(flags, 'name') ?? ''
     const name = nameFlag === '' ? `Consul lock for '${argv.join(' ')}' at '${prefix}'` : nameFlag
@@ -204,7 +206,7 @@ async function runHolding(
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
   })
-  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const)])
+  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const), guardChild(child)])
   deadline?.close()
   if (first === 'lost') {
     if (deadline?.expired.aborted === true) io.err(`${unconfirmed}\n`)
@@ -212,12 +214,17 @@ async function runHolding(
     await child.stop()
     return 1
   }
+  if (typeof first === 'string') {
+    io.err(`Received ${first}, killing child\n`)
+    await child.stop()
+  }
   finished.abort()
-  const failure = failureOf(first)
+  const failure = failureOf(await child.exited)
   if (failure !== undefined) io.err(`Error running handler: ${failure}\n`)
   logVerbose('Child terminated, releasing lock')
   await lock.release()
   await cleanUp(lock, logVerbose)
+  if (typeof first === 'string') return 1
   // A child that was signaled to stop does not count as failed, whatever its exit status.
   return failure !== undefined && !child.wasTerminated() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
 }

@@ -3,6 +3,7 @@ import { renderText } from './style.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
 import { withoutJoinTokens } from '../../lib/text/request-secrets.js'
 import { platform } from '../../lib/platform/index.js'
+import { detachOutput, writeStandard } from '../../lib/process/standard-streams.js'
 
 /**
  * A command's environment. Results go to `out`, errors and warnings to `err`; neither adds a newline. Control
@@ -22,6 +23,8 @@ export interface Io {
   readonly width: number | undefined
   /** Aborted on the first SIGINT or SIGTERM. A second signal terminates the process immediately. */
   readonly interrupted: AbortSignal
+  /** For a command that supervises something: from now on, a closed or full output neither ends nor delays it. */
+  readonly detachOutput?: () => void
 }
 
 export function processIo(): Io {
@@ -29,7 +32,8 @@ export function processIo(): Io {
   const color = process.stdout.isTTY && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
   return {
     out: data => {
-      process.stdout.write(
+      writeStandard(
+        'stdout',
         typeof data === 'string'
           ? renderText(data)
           : process.stdout.isTTY
@@ -38,12 +42,13 @@ export function processIo(): Io {
       )
     },
     err: text => {
-      process.stderr.write(renderText(withoutJoinTokens(text)))
+      writeStandard('stderr', renderText(withoutJoinTokens(text)))
     },
     // Node.js opens the stream on first use, and most commands read no input.
     get stdin() {
       return process.stdin
     },
+    detachOutput,
     env: process.env,
     cwd: workingDirectory(),
     color,

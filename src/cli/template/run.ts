@@ -39,6 +39,7 @@ export const command: CliCommand = {
     }
     const settings = readSettings(cliFlags, io)
     if (flagIsSet(settings.flags, 'parse-only')) return parseOnly(settings, io)
+    if (!settings.dry) io.detachOutput?.()
     const connection = await connectionOf(settings.flags, io)
     const files = new ProcessFiles(io)
     try {

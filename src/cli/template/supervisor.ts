@@ -8,12 +8,13 @@ import { platform, supports } from '../../lib/platform/index.js'
 import { failureOf, startChild, type Child, type ChildExit } from '../child.js'
 import type { Io } from '../output/io.js'
 import type { ExecSettings } from './values.js'
+import { withoutIgnoredHangup } from '../../lib/process/hangup.js'
 
 /** Passed on to the child, unless they reload or stop `muster template`. */
-export const forwardedSignals = [
-  ...['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'],
-  ...['SIGALRM', 'SIGWINCH', 'SIGTTIN', 'SIGTTOU'],
-] as const satisfies readonly NodeJS.Signals[]
+export const forwardedSignals = withoutIgnoredHangup([
+  ...(['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const),
+  ...(['SIGALRM', 'SIGWINCH', 'SIGTTIN', 'SIGTTOU'] as const),
+])
 
 export interface ChildSpec {
   readonly exec: ExecSettings

@@ -127,6 +127,7 @@ function queryOf(flags: ParsedFlags): WatchQuery {
 async function watch(client: ApiClient, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
   const argv = flags.positional
   const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
+  if (argv.length > 0) io.detachOutput?.()
   let hasResponded = false
   const live = liveQuery(query, {
     source: sourceOf(client, query),

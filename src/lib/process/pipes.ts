@@ -8,6 +8,7 @@ import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { spawn, type ChildProcess } from './spawn.js'
 import { platform } from '../platform/index.js'
+import { writeStandard } from './standard-streams.js'
 
 /** Holds a pipe as descriptor 3 until its input ends, and prints its process ID as /proc knows it. */
 const holderScript = '{ exec 3>&1; read pid rest < /proc/self/stat; echo "$pid" >&2; read rest; } | :'
@@ -126,7 +127,10 @@ export function relay(stream: Readable, to: LaterOutput): void {
   }
   if (stream.destroyed || !(stream instanceof Socket)) return
   stream.unref().resume()
-  if (to === 'stderr') stream.on('data', (chunk: Buffer) => process.stderr.write(chunk))
+  if (to === 'stderr')
+    stream.on('data', (chunk: Buffer) => {
+      writeStandard('stderr', chunk)
+    })
 }
 
 function startRelay(program: string, args: readonly string[], stream: Readable, to: LaterOutput): void {
@@ -140,6 +144,9 @@ function startRelay(program: string, args: readonly string[], stream: Readable, 
     detached: true,
   })
   child.on('error', () => undefined).unref()
-  if (child.stdout instanceof Socket) child.stdout.unref().on('data', (chunk: Buffer) => process.stderr.write(chunk))
+  if (child.stdout instanceof Socket)
+    child.stdout.unref().on('data', (chunk: Buffer) => {
+      writeStandard('stderr', chunk)
+    })
   if (child.pid !== undefined) stream.destroy()
 }

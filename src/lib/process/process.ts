@@ -7,6 +7,7 @@ import { scriptDefect } from './script-defect.js'
 import { killTree, spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
+import { writeStandard } from './standard-streams.js'
 
 /** How a child process exited, and the tail of its combined stdout and stderr. */
 export interface ProcessResult {
@@ -72,7 +73,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   const exited = new Promise(resolve => child.once('exit', resolve).once('error', resolve))
   const retain = (chunk: Buffer): void => {
     output.push(chunk)
-    if (leavesChildren === 'stderr') process.stderr.write(chunk)
+    if (leavesChildren === 'stderr') writeStandard('stderr', chunk)
   }
   streams[0]?.on('data', retain)
   streams[1]?.on('data', errors?.push.bind(errors) ?? retain)

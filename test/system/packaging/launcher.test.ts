@@ -33,6 +33,18 @@ t.test("NODE_OPTIONS replaces the launcher's flags", async t => {
   t.strictSame(await launch(t, '--max-semi-space-size=32'), [[], ['a b', ''], '--max-semi-space-size=32'])
 })
 
+t.test('the launchers tell Node.js whether SIGHUP is ignored', async t => {
+  const tree = temporaryDirectory(t, { lib: { muster: { node: '#!/bin/sh\necho "[$MUSTER_IGNORE_SIGHUP]"\n' } } })
+  const lib = path.join(tree, 'lib/muster')
+  fs.chmodSync(path.join(lib, 'node'), 0o755)
+  fs.cpSync('packaging/bin', path.join(tree, 'bin'), { recursive: true })
+  const env = { PATH: `${lib}:${process.env.PATH ?? ''}` }
+  for (const launcher of [path.join(tree, 'bin/muster'), 'bin/muster']) {
+    t.equal((await run('nohup', [launcher, 'lock'], { env })).out, '[1]\n', launcher)
+    t.equal((await run('env', ['--default-signal=HUP', launcher, 'lock'], { env })).out, '[]\n', launcher)
+  }
+})
+
 t.test('the launcher and the service for Windows have the same flags', async t => {
   for (const name of ['muster.cmd', 'muster-service.xml'])
     t.strictSame(flagsIn(fs.readFileSync(`packaging/windows/${name}`, 'utf8')), flags, name)
