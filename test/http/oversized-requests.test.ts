@@ -37,6 +37,16 @@ const cases: readonly (readonly [string, string, RegExp])[] = [
     `${head('PUT /v1/txn', 'Transfer-Encoding: chunked')}${large.length.toString(16)}\r\n${large}\r\n0\r\n\r\n`,
     bodyTooLarge,
   ],
+  [
+    'a letter beyond ASCII in a path',
+    head('GET /v1/kv/café?token=secret'),
+    /^HTTP\/1.1 400 [^]*\nThe URL contains "é", which is not ASCII. Percent-encode it as %C3%A9,[a-z .]*$/,
+  ],
+  [
+    'such letters in a query',
+    head('GET /v1/catalog/service/a?tag=東京'),
+    /^HTTP\/1.1 400 [^]*"東京".* %E6%9D%B1%E4%BA%AC,/,
+  ],
   ['a body for no route', head('PUT /v1/nothing', `Content-Length: ${large.length}`) + large, /^HTTP\/1.1 404 /],
   ['a header within the limit', head('GET /v1/catalog/nodes', `X-Large: ${large.slice(0, 60_000)}`), /^HTTP\/1.1 200 /],
 ]

@@ -21,6 +21,7 @@ import {
 import { listenTcp } from '../../lib/net/listen.js'
 import { timeoutOptions, withWriteTimeout } from './timeouts.js'
 import { clearSocketFile, setSocketPermissions } from './unix-socket.js'
+import { unencodedUrlResponse, type ParseError } from './unencoded-url.js'
 
 /** For a Unix socket, `host` is the path and `port` is 0. */
 export interface BoundAddress {
@@ -170,13 +171,13 @@ function listenHint(error: unknown, scheme: Scheme, address: string, path: strin
 }
 
 /** Responds to bytes that Node.js cannot parse, or closes the connection if a response has already started. */
-function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, server: Server, maxHeaderBytes: number): void {
+function rejectMalformed(error: ParseError, socket: Duplex, server: Server, maxHeaderBytes: number): void {
   if (isRejected(socket)) return
   if (error.code === 'ECONNRESET' || !socket.writable || currentResponse(socket)?.headersSent === true) socket.destroy()
   else if (error.code === 'HPE_HEADER_OVERFLOW')
     rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'), uploadLingerMs)
   else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut(server))
-  else rejectConnection(socket, rawResponse('400 Bad Request', ''))
+  else rejectConnection(socket, unencodedUrlResponse(error) ?? rawResponse('400 Bad Request', ''))
 }
 
 const timedOut = ({ headersTimeout, requestTimeout }: Server) =>
