@@ -35,9 +35,17 @@ export interface Profile extends Zones, TruncationSettings {
   readonly soa: Settings['dns']['soa']
 }
 
+/** Of two keys that differ only in case, the lowercase one applies, as it does in Consul. */
+function withLowercaseKeys<Value>(map: Readonly<Record<string, Value>>): Record<string, Value> {
+  const entries = new Map(Object.entries(map))
+  return Object.fromEntries(
+    [...entries].map(([key, value]) => [key.toLowerCase(), entries.get(key.toLowerCase()) ?? value]),
+  )
+}
+
 export function profileOf(settings: Settings): Profile {
   const { dns } = settings
-  const serviceTtl = byService<number>(dns.serviceTtl, 0)
+  const serviceTtl = byService<number>(withLowercaseKeys(dns.serviceTtl), 0)
   const { unknownAddress, usesQueriedDomain } = consulVersions[settings.consulVersion]
   return {
     domain: settings.domain,

@@ -98,6 +98,29 @@ t.test('a value that will not do what was meant gets one warning, and following 
   t.end()
 })
 
+t.test('a DNS name as the key of a setting by service gets a warning with the key to use', t => {
+  const settings = { service_ttl: '5s', prefer: 'node', prefer_min_instances: 2, serve_critical: true, weighted: true }
+  for (const [name, hint] of [
+    ['web.service.consul', 'write "web"'],
+    ['Primary.DB.service.dc2.consul.', 'write "db"'],
+    ['_web._tcp.service.consul', 'write "web"'],
+    ['web.consul', 'write "web"'],
+    ['primary.db', 'write "db"'],
+    ['web.service.*', 'write "web"'],
+    ['nearest.query.consul', 'write the name of a service, such as "web"'],
+  ] as const) {
+    for (const [setting, value] of Object.entries(settings)) {
+      const found = diagnosticsOf({ dns_config: { [setting]: { [name]: value, 'web-*': value } } })
+      t.strictSame(
+        found.map(one => [one.severity, one.hint]),
+        [['warning', hint]],
+        `${setting}: ${name}`,
+      )
+    }
+  }
+  t.end()
+})
+
 const working: Readonly<Record<string, readonly unknown[]>> = {
   'data_dir': ['', '.', '../data/', '/srv//data', 'a~b', '/srv/~old', 'my data', '/srv/a:b', '//nas/share'],
   'log_file': ['/var/log/', 'C:\\PROGRA~1\\', 'C://logs', '\\\\?\\C:\\logs', '\\\\nas\\c$\\logs', 'D:\\$Recycle.Bin'],

@@ -224,6 +224,18 @@ void t.test('service_ttl matches the exact name, then the longest prefix, then t
   t.strictSame(got, ['5', '7', '7', '8'])
 })
 
+void t.test('service_ttl ignores letter case, and prefers a key in lowercase', async t => {
+  const names = ['Web', 'db-1', 'api']
+  const dns = await startDns(t, {
+    entries: names.map(name => web('n', '10.0.0.1', { id: name, name })),
+    settings: { dns: { serviceTtl: ttls({ 'Web': 5, 'DB-*': 6, 'api': 7, 'API': 8 }) } },
+  })
+  const got = await Promise.all(
+    names.map(async name => (await dns.query(`${name}.service.consul`)).answers[0]?.split(' ')[1]),
+  )
+  t.strictSame(got, ['5', '6', '7'])
+})
+
 void t.test("DNS passes the client's address to a prepared query, and uses its result's TTL and order", async t => {
   const catalog = await openCatalog(t, [web('a', '10.0.0.1'), web('b', '10.0.0.2'), web('c', '10.0.0.3')])
   const instances = catalog.health.instances('web')

@@ -6,22 +6,30 @@ import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
 import type { SettingsReader } from './settings-reader.js'
+import { reportDnsName } from './dns-service-keys.js'
 
-export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 'locality'>): Settings['dns'] {
+export function resolveDns(
+  reader: SettingsReader,
+  { locality, domain }: Pick<Settings, 'locality' | 'domain'>,
+): Settings['dns'] {
   const key = (name: string): string => `dns_config.${name}`
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(
     ([name, text]) => [name, reader.parsed(key(`service_ttl.${name}`), text)] as const,
   )
-  for (const [name] of serviceTtl.filter(([name]) => name.slice(0, -1).includes('*')))
+  const perService = <Value>(name: string, read: (value: unknown, name: string) => Value): Record<string, Value> =>
+    byService(reader, key(name), domain, read)
+  for (const [name] of serviceTtl) {
+    if (reportDnsName(reader, key('service_ttl'), name, domain) || !name.slice(0, -1).includes('*')) continue
     reader.report(key(`service_ttl.${name}`), {
       severity: 'warning',
       code: 'suspicious-value',
       message: `${quote(name)} in "dns_config.service_ttl" matches no service: "*" is a wildcard only at the end`,
       hint: 'write a name or a prefix, such as "web", "web-*" or "*"',
     })
+  }
   const truncate = reader.written(key('enable_truncate'))
   const minTtl = reader.written(key('soa.min_ttl'))
-  const prefer = byService(reader, key('prefer'), value => (value === 'node' || value === 'zone' ? value : 'off'))
+  const prefer = perService('prefer', value => (value === 'node' || value === 'zone' ? value : 'off'))
   if (Object.values(prefer).includes('zone') && locality.region === '')
     reader.report(key('prefer'), {
       severity: 'warning',
@@ -35,9 +43,9 @@ export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 
     nodeTtl: reader.duration(key('node_ttl')),
     serviceTtl: Object.fromEntries(serviceTtl),
     prefer,
-    preferMinInstances: byService(reader, key('prefer_min_instances'), Number),
-    serveCritical: byService(reader, key('serve_critical'), (value, name) => serveCriticalOf(reader, name, value)),
-    weighted: byService(reader, key('weighted'), value => value === true),
+    preferMinInstances: perService('prefer_min_instances', Number),
+    serveCritical: perService('serve_critical', (value, name) => serveCriticalOf(reader, name, value)),
+    weighted: perService('weighted', value => value === true),
     onlyPassing: reader.flag(key('only_passing')),
     enableTruncate: typeof truncate === 'boolean' ? truncate : undefined,
     udpAnswerLimit: reader.number(key('udp_answer_limit')),
@@ -70,15 +78,18 @@ function serveCriticalOf(reader: SettingsReader, name: string, value: unknown): 
 function byService<Value>(
   reader: SettingsReader,
   key: string,
+  domain: string,
   read: (value: unknown, name: string) => Value,
 ): Record<string, Value> {
   const entries = Object.entries(fieldsOf(reader.written(key)))
-  for (const [name] of entries.filter(([name]) => name === '' || name.slice(0, -1).includes('*')))
-    reader.report(`${key}.${name}`, {
-      code: 'bad-value',
-      message: `a key of ${quote(key)} is a service name that may end in "*", found ${quote(name)}`,
-      hint: 'write "web", "web-*" or "*"',
-    })
+  for (const [name] of entries)
+    if (name !== '' && !name.slice(0, -1).includes('*')) reportDnsName(reader, key, name, domain)
+    else
+      reader.report(`${key}.${name}`, {
+        code: 'bad-value',
+        message: `a key of ${quote(key)} is a service name that may end in "*", found ${quote(name)}`,
+        hint: 'write "web", "web-*" or "*"',
+      })
   return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), read(value, name)]))
 }
 
