@@ -1,5 +1,5 @@
 export * from './types.js'
-export { exactKinds, viewKinds, type ExactKind, type ViewKind } from './view-kinds.js'
+export { everyInstance, exactKinds, viewKinds, type ExactKind, type ViewKind } from './view-kinds.js'
 export { ViewedCatalog, type ExactRow, type RegistrationReads } from './viewed-catalog.js'
 export * from './api.js'
 export { Catalog } from './catalog.js'

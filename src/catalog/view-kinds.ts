@@ -8,7 +8,13 @@ export type ViewKind = (typeof viewKinds)[number]
 /**
  * Kinds of views that hold full entries with revisions, for HTTP: a service's instances with their nodes and checks;
  * only its checks; a node with its services and checks; all nodes; and all service names and tags. The last two take no
- * name.
+ * name, except for {@link everyInstance}.
  */
 export const exactKinds = ['instances', 'checks', 'node-entries', 'nodes', 'names'] as const
 export type ExactKind = (typeof exactKinds)[number]
+
+/**
+ * As the name of a `names` view, makes its index change with every instance. A server before 0.8.0 ignores the name,
+ * whereas it would reject a new kind.
+ */
+export const everyInstance = 'every-instance'

@@ -16,7 +16,8 @@ const named = (catalog: Catalog): Record<string, Topic> => ({
   all: catalog.topics.all(),
   nodes: catalog.nodes.topics.all(),
   services: catalog.services.topics.names(),
-  servicesOnNodes: catalog.services.topics.namesOnNodes(),
+  instances: catalog.services.topics.instances(),
+  instancesAndNodes: catalog.services.topics.instancesAndNodes(),
   web: catalog.health.topics.instances('web'),
   db: catalog.health.topics.instances('db'),
   n1: catalog.nodes.topics.one('n1'),
@@ -27,22 +28,28 @@ const named = (catalog: Catalog): Record<string, Topic> => ({
   critical: catalog.checks.topics.inState('critical'),
 })
 
+const instanceLists = ['instances', 'instancesAndNodes']
+
 for (const [name, command, moved] of [
-  ['a new instance of a service', on('n2', 'web'), ['nodes', 'servicesOnNodes', 'web', 'n2']],
-  ['a new service', on('n1', 'cache'), ['services', 'servicesOnNodes', 'n1']],
-  ['a changed service port', on('n1', 'web', 81), ['web', 'n1']],
+  ['a new instance of a service', on('n2', 'web'), ['nodes', ...instanceLists, 'web', 'n2']],
+  ['a new service', on('n1', 'cache'), ['services', ...instanceLists, 'n1']],
+  ['a changed service port', on('n1', 'web', 81), [...instanceLists, 'web', 'n1']],
   [
     'a changed service tag',
     register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80, tags: ['t'] } }),
-    ['services', 'servicesOnNodes', 'web', 'n1'],
+    ['services', ...instanceLists, 'web', 'n1'],
   ],
-  ['a changed node address', register({ node: 'n1', address: '192.0.2.9' }), ['nodes', 'web', 'db', 'n1']],
+  [
+    'a changed node address',
+    register({ node: 'n1', address: '192.0.2.9' }),
+    ['nodes', 'instancesAndNodes', 'web', 'db', 'n1'],
+  ],
   [
     'changed node meta',
     register({ node: 'n1', address: '192.0.2.1', meta: { a: 'b' } }),
-    ['nodes', 'servicesOnNodes', 'web', 'db', 'n1'],
+    ['nodes', 'instancesAndNodes', 'web', 'db', 'n1'],
   ],
-  ['a new node', register({ node: 'n3', address: '192.0.2.3' }), ['nodes']],
+  ['a new node', register({ node: 'n3', address: '192.0.2.3' }), ['nodes', 'instancesAndNodes']],
   [
     'a new node check',
     register({ node: 'n1', skipNodeUpdate: true, checks: [{ id: 'node', status: 'passing' }] }),
@@ -63,11 +70,11 @@ for (const [name, command, moved] of [
     ['web', 'n1', 'webChecks', 'any', 'passing'],
   ],
   ['removing a check', deregister({ node: 'n1', checkId: 'up' }), ['web', 'n1', 'webChecks', 'any', 'passing']],
-  ['removing a service', deregister({ node: 'n1', serviceId: 'db' }), ['services', 'servicesOnNodes', 'db', 'n1']],
+  ['removing a service', deregister({ node: 'n1', serviceId: 'db' }), ['services', ...instanceLists, 'db', 'n1']],
   [
     'removing a node',
     deregister({ node: 'n1' }),
-    ['nodes', 'services', 'servicesOnNodes', 'web', 'db', 'n1', 'webChecks', 'any', 'passing'],
+    ['nodes', 'services', ...instanceLists, 'web', 'db', 'n1', 'webChecks', 'any', 'passing'],
   ],
 ] as const) {
   void t.test(`${name} advances the index of only the affected blocking queries`, async t => {

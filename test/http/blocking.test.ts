@@ -32,7 +32,12 @@ void t.test('blocking catalog and health queries wake for changes to their resul
     ['/v1/health/checks/web', () => check('passing', 'b', 'other'), () => check('passing')],
     ['/v1/health/node/a', () => check('critical', 'b', 'other'), () => check('warning')],
     ['/v1/health/state/warning', () => register(served, 'b', 'other', ++port), () => check('passing')],
-    ['/v1/catalog/services', () => register(served, 'b', 'other', ++port), () => register(served, 'b', 'born', ++port)],
+    [
+      '/v1/catalog/services?names-only',
+      () => register(served, 'b', 'other', ++port),
+      () => register(served, 'b', 'born', ++port),
+    ],
+    ['/v1/catalog/services', () => check('warning', 'b', 'other'), () => register(served, 'b', 'second', ++port)],
     ['/v1/catalog/nodes', () => register(served, 'b', 'other', ++port), () => register(served, `n${++port}`, 'other')],
     ['/v1/catalog/service/unborn', () => register(served, 'b', 'other', ++port), () => register(served, 'a', 'unborn')],
     [
@@ -42,7 +47,7 @@ void t.test('blocking catalog and health queries wake for changes to their resul
     ],
     // These watch the whole catalog, but return only if their response changes.
     [
-      '/v1/catalog/services?node-meta=none:x',
+      '/v1/catalog/services?node-meta=none:x&names-only',
       () => register(served, 'b', 'other', ++port),
       () =>
         served.put('/v1/catalog/register', {

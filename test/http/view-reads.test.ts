@@ -39,6 +39,7 @@ const served = [
   '/v1/catalog/nodes?node-meta=rack:even&filter=Node+==+n2',
   '/v1/catalog/services',
   '/v1/catalog/services?pretty',
+  '/v1/catalog/services?names-only',
   '/v1/catalog/node/n1',
   '/v1/catalog/node/00000002',
   '/v1/catalog/node/nobody',

@@ -3,7 +3,6 @@ import { canonicalAddress } from '../address.js'
 import { Index, type TableRow } from '../bucket.js'
 import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
-import { sameData } from '../../lib/data/plain-data.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { parentDomains } from '../parent-domains.js'
 import type { Topic, Topics, TouchedTopics } from '../topics.js'
@@ -143,8 +142,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     touched.add(this.#registry.tables, 'nodes')
     touched.add(this.#services.byNodeTopics, name)
     this.#services.touchNode(name, touched)
-    if (this.#services.runsOn(name) && !sameData(before?.meta, after?.meta))
-      touched.add(this.#registry.tables, 'services-on-nodes')
+    touched.add(this.#registry.tables, 'instances-and-nodes')
     if (before?.id !== after?.id)
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
     // Until a node named "db1" existed, that name resolved to the node with that ID prefix.

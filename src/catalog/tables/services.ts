@@ -26,12 +26,12 @@ export interface ServiceReads {
   /** Returns the services that lost their last instance within the last hour. */
   removed(): readonly RemovedService[]
   readonly topics: {
-    /** Names and tags of all services: `/v1/catalog/services`. */
+    /** Only the names and tags of all services. */
     names(): Topic
-    /** Names and tags per node, and node meta: `/v1/catalog/services?node-meta=`. */
-    namesOnNodes(): Topic
-    /** Every instance and its node: `/v1/catalog/services?filter=`. */
+    /** Every instance, without its checks. Clients watch the list of services to learn of changed instances. */
     instances(): Topic
+    /** Every instance and every node. */
+    instancesAndNodes(): Topic
   }
 }
 
@@ -41,8 +41,8 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   readonly reads: ServiceReads = this
   readonly topics: ServiceReads['topics'] = {
     names: () => this.#registry.table('services'),
-    namesOnNodes: () => this.#registry.table('services-on-nodes'),
     instances: () => this.#registry.table('instances'),
+    instancesAndNodes: () => this.#registry.table('instances-and-nodes'),
   }
   /** Topics `service:<name>`. */
   readonly byNameTopics: TopicFamily
@@ -85,17 +85,12 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   named(name: string): readonly Service[] {
     return this.#byName.values(name)
   }
-  /** Whether a node has any services. `node` must be lowercase. */
-  runsOn(node: string): boolean {
-    return this.#byNode.has(node)
-  }
   at(address: string): readonly Service[] {
     return this.#byAddress.values(canonicalAddress(address))
   }
 
   /** Marks every instance on a node after the node or a node check changed. */
   touchNode(node: string, touched: TouchedTopics): void {
-    touched.add(this.#registry.tables, 'instances')
     for (const service of this.#byNode.unordered(node)) this.touchHealth(service, touched)
   }
 
@@ -122,12 +117,11 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
 
   #touch(before: Service | undefined, after: Service | undefined, touched: TouchedTopics): void {
     touched.add(this.#registry.tables, 'instances')
+    touched.add(this.#registry.tables, 'instances-and-nodes')
     const hasSameName = before?.name === after?.name
     if (before !== undefined && !(hasSameName && before.node === after?.node)) this.#touchInstance(before, touched)
     if (after !== undefined) this.#touchInstance(after, touched)
-    if (hasSameName && sameData(before?.tags, after?.tags)) return
-    touched.add(this.#registry.tables, 'services-on-nodes')
-    this.#names.replace(before, after)
+    if (!hasSameName || !sameData(before?.tags, after?.tags)) this.#names.replace(before, after)
   }
 
   #touchInstance({ name, node }: Service, touched: TouchedTopics): void {

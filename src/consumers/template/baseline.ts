@@ -53,7 +53,9 @@ export class Baseline {
   }
 }
 
-export const pathKey = (path: string): string => hash('sha256', path, 'base64url').slice(0, 16)
+/** Omits `names-only`, which changes no result, and which the persisted keys of 0.7.0 lack. */
+export const pathKey = (path: string): string =>
+  hash('sha256', path.replace(/[?&]names-only=$/, ''), 'base64url').slice(0, 16)
 
 const packed = new WeakMap<TemplateQueryResult, string>()
 

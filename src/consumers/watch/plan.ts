@@ -126,7 +126,7 @@ const queries: Readonly<Record<string, MakeQuery>> = {
     pick: same,
     newItems: newEvents,
   }),
-  services: written => ({ path: `/v1/catalog/services${search(written)}`, pick: same }),
+  services: written => ({ path: `/v1/catalog/services${search(written, ['names-only', ''])}`, pick: same }),
   nodes: written => ({ path: `/v1/catalog/nodes${search(written)}`, pick: same }),
   service: (written, invalid) => ({
     path: `/v1/health/service/${encodeURIComponent(required(written.service, 'Must specify a single service to watch', invalid))}${search(

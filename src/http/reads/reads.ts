@@ -322,6 +322,7 @@ const varyModes = {
   'filter': 'first',
   'id': 'first',
   'keys': 'presence',
+  'names-only': 'presence',
   'near': 'first',
   'node-meta': 'all',
   'passing': 'first',

@@ -91,8 +91,15 @@ const servicesRoute = (deps: ReadDeps): Route => ({
   accepts: 'forwarded',
   GET: {
     summary: 'List the names of services with their tags',
-    details: '`filter` selects instances, with the fields of `/v1/catalog/service/*`.',
-    parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
+    details:
+      '`filter` selects instances, with the fields of `/v1/catalog/service/*`. The index changes with every instance, but not with its checks.',
+    parameters: {
+      ...filter,
+      ...nodeMeta,
+      ...waiting,
+      ...cached,
+      'names-only': 'Block until the names or tags change, and ignore other changes of instances.',
+    },
     requires: 'nothing',
     filtersBy: ['node', 'service'],
     reads: ({ query }) =>
@@ -139,10 +146,12 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const byMeta = nodeMetaFilter(request.query)
   const filter = itemFilter(request.query, 'catalogService', filterWork)
+  const isNamesOnly = request.query.has('names-only')
+  const { topics } = catalog.services
   if (byMeta === undefined && filter === undefined) {
     return reads.respond(request, {
-      topic: catalog.services.topics.names(),
-      varyBy: [],
+      topic: isNamesOnly ? topics.names() : topics.instances(),
+      varyBy: ['names-only'],
       cacheable: true,
       build: (_isClientWaiting, aclFilter) =>
         tagsJson(
@@ -154,9 +163,8 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   }
   const { datacenter } = settings()
   return reads.respond(request, {
-    ...(filter === undefined
-      ? { topic: catalog.services.topics.namesOnNodes() }
-      : { topic: catalog.services.topics.instances(), coarse: true }),
+    topic: topics.instancesAndNodes(),
+    ...(isNamesOnly && { coarse: true }),
     varyBy: ['filter', 'node-meta'],
     cacheable: true,
     build: (isClientWaiting, aclFilter) =>

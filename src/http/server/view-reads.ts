@@ -1,4 +1,4 @@
-import type { ExactKind, ViewedCatalog } from '../../catalog/index.js'
+import { everyInstance, type ExactKind, type ViewedCatalog } from '../../catalog/index.js'
 import { noFingerprint } from '../../cluster/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -114,7 +114,8 @@ export class ViewReads {
     if (view === undefined || view.except.some(name => query.has(name))) return undefined
     if (route?.path.endsWith('*') === true && rest === '') return undefined
     if (!sameName(requestedDatacenter(query) || datacenter, datacenter)) return undefined
-    return this.#canUseView(request) ? { kind: view.kind, name: rest } : undefined
+    const name = view.kind === 'names' && !query.has('names-only') ? everyInstance : rest
+    return this.#canUseView(request) ? { kind: view.kind, name } : undefined
   }
 
   #canUseView(request: ViewReadRequest): boolean {

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import fs from 'node:fs'
 import t from 'tap'
+import { pathKey } from '../../../src/consumers/template/baseline.js'
+import { servicesQuery } from '../../../src/consumers/template/queries/catalog.js'
 import { instance, Rig } from './support.js'
 
 const web = '/v1/health/service/web'
@@ -23,7 +25,7 @@ const kinds: readonly (readonly [name: string, contents: string, path: string, b
   [
     'services',
     '{{range services}}{{.Name}}{{end}}',
-    '/v1/catalog/services',
+    '/v1/catalog/services?names-only=',
     ids => Object.fromEntries(Array.from(ids, id => [id, []])),
   ],
   ['nodes', '{{range nodes}}{{.Node}}{{end}}', '/v1/catalog/nodes', ids => Array.from(ids, Node => ({ Node }))],
@@ -117,4 +119,9 @@ t.test('if ACLs hide more data after a restart, a template renders only if its o
   rig.declare({ out })
   await rig.status('out', ({ state }) => state === 'ok')
   t.strictSame([rig.read('out'), [...baselines.values()]], ['a', [undefined]])
+})
+
+t.test('the list of services has the key under which earlier releases persisted it', async t => {
+  t.equal(pathKey(servicesQuery('').path), pathKey('/v1/catalog/services'))
+  t.equal(pathKey(servicesQuery('@dc2').path), pathKey('/v1/catalog/services?dc=dc2'))
 })

@@ -23,7 +23,7 @@ t.test('a service name, ID or address cannot inject lines or words into the docu
     instance('a', 'c', { Tags, Address: '10.0.0.9:1 added' }),
   ]
   for (const name of ['web', 'shop']) rig.api.set(`/v1/health/service/${name}`, instances)
-  rig.api.set('/v1/catalog/services', { 'web': Tags, 'web\nadded': Tags })
+  rig.api.set('/v1/catalog/services?names-only=', { 'web': Tags, 'web\nadded': Tags })
   rig.api.set('/v1/catalog/nodes', [{ Node: 'a\nadded', Address: '10.0.0.1' }])
   const examples = [...inManual, ...filesIn('conf.example/templates').map(file => [file, readText(file)] as const)]
   t.ok(inManual.length >= 2)
@@ -44,7 +44,7 @@ t.test('the Prometheus template uses metrics_port, then the port named metrics, 
     { Name: 'Metrics', Port: 90 },
     { Name: 'http', Port: 80, Default: true },
   ]
-  rig.api.set('/v1/catalog/services', { web: service.Tags })
+  rig.api.set('/v1/catalog/services?names-only=', { web: service.Tags })
   rig.api.set('/v1/health/service/web', [
     instance('a', 'a', { ...service, Ports, Meta: { metrics_port: '70' } }),
     instance('a', 'b', { ...service, Ports }),
@@ -59,7 +59,7 @@ const lb = (service: object = {}) => ({ Tags: ['lb'], ...service })
 
 /** Renders an example for the service `web`, and returns its `server` lines. */
 async function servers(rig: Rig, contents: string, instances: readonly object[]): Promise<readonly string[]> {
-  rig.api.set('/v1/catalog/services', { web: ['lb'] })
+  rig.api.set('/v1/catalog/services?names-only=', { web: ['lb'] })
   rig.api.set('/v1/health/service/web', instances)
   await rig.restart()
   rig.declare({ out: { contents } })

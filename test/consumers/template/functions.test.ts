@@ -25,9 +25,9 @@ api.set('/v1/health/service/mail', [
 api.set('/v1/health/service/web?dc=far&near=_agent', [instance('b', 'f1'), instance('a', 'f2')])
 api.set('/v1/health/service/web?filter=Service.Port+%3D%3D+81', [instance('a', 'w9')])
 api.set('/v1/query/near-web/execute', { Service: 'web', Nodes: [instance('b', 'q2'), instance('a', 'q1')] })
-api.set('/v1/catalog/services', { web: ['z', 'a'], db: ['a'] })
+api.set('/v1/catalog/services?names-only=', { web: ['z', 'a'], db: ['a'] })
 const oddNames = { 'z.web': 'z.web', 'a b/c@d|e': 'a%20b%2Fc%40d%7Ce', '..': '%2E.', 'é': '%C3%A9', 'a\nb': 'unused' }
-api.set('/v1/catalog/services?dc=odd', Object.fromEntries(Object.keys(oddNames).map(name => [name, []])))
+api.set('/v1/catalog/services?dc=odd&names-only=', Object.fromEntries(Object.keys(oddNames).map(name => [name, []])))
 for (const path of Object.values(oddNames))
   api.set(`/v1/health/service/${path}`, [instance('a', path, { Tags: ['t'] })])
 api.set('/v1/catalog/nodes?dc=odd', [{ Node: 'a b' }])

@@ -13,7 +13,7 @@ t.test('each watch type and its parameters map to the matching HTTP API path and
     [{ type: 'keyprefix', prefix: 'a/' }, '/v1/kv/a/?recurse='],
     [{ type: 'keyprefix', prefix: '/' }, '/v1/kv/?recurse='],
     [{ type: 'key', key: '/a/b' }, '/v1/kv/a/b'],
-    [{ type: 'services' }, '/v1/catalog/services'],
+    [{ type: 'services' }, '/v1/catalog/services?names-only='],
     [{ type: 'nodes', stale: true }, '/v1/catalog/nodes?stale='],
     [{ type: 'nodes', token: 's1' }, '/v1/catalog/nodes?token=s1'],
     [

@@ -78,7 +78,9 @@ const servicesForm = new RegExp(`^${scopePattern}$`)
 export const servicesQuery = (argument: string): TemplateQuery<List> => ({
   kind: 'services',
   argument,
-  ...request('/v1/catalog/services', partsOf(argument, servicesForm, '[@DATACENTER]'), [allServices]),
+  ...request('/v1/catalog/services', partsOf(argument, servicesForm, '[@DATACENTER]'), [allServices], {
+    'names-only': '',
+  }),
   parse: body => {
     const services = Object.entries(fieldsOf(parseBody(body))).map(
       ([name, tags]) => new Struct('*dependency.CatalogSnippet', { Name: toBytes(name), Tags: sortedTags(tags) }),

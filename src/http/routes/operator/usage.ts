@@ -27,7 +27,7 @@ export const operatorUsageRoutes = (deps: RouteDeps): readonly Route[] => [
           async () => ({
             members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,
           }),
-          deps.catalog.services.topics.instances(),
+          deps.catalog.services.topics.instancesAndNodes(),
         ),
     },
   },
