@@ -15,11 +15,34 @@ replicas) are accepted but have no effect. Requests that specify a namespace, a 
 
 **Query parameters:** \`datacenter\` is the long form of \`dc\` under both values of \`consul_version\`. Both also select the datacenter on endpoints of the servers where Consul ignores them, such as \`/v1/catalog/register\`, where they override the body. \`0\` and \`false\` disable \`global\`, \`logjson\` and the \`wan\` of a join, whereas Consul treats them as true. \`replace-existing-checks=1\` is true, whereas Consul treats it as false. If \`node-meta\` gives one key two values, no node matches; Consul uses the last value.
 
+**A URL** must be ASCII. muster rejects a raw letter such as \`é\` with 400, and gives its percent-encoded form.
+
+**\`dns_config.service_ttl\`** ignores the letter case of its keys. In Consul, a key with a capital letter never matches.
+
 **Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them. In the \`Definition\` of a catalog check, both ignore any unknown field, except that muster rejects its own \`Expect\` there.
 
 **Web proxies:** Consul follows \`HTTP_PROXY\`, \`HTTPS_PROXY\` and \`NO_PROXY\` in HTTP and gRPC checks and in most of its HTTP clients. muster [follows them](connections.md#web-proxies) only in HTTP checks, only with \`enable_proxy_for_checks\`, and not to a SOCKS proxy.
 
 **Software written for Consul** needs only the agent's address. [Platforms and versions](platforms.md) lists the supported programs. consul-k8s is not among them.`
+
+const blockingQueries = `## What ends a blocking query
+
+Like Consul 1.10, muster ends a blocking query when an object that the route is about changes. Each program also ends some queries for other changes, usually with the same result and a new index. The table comes from a run of the same changes on both.
+
+| route below \`/v1/\` | both end it for a change of | only Consul also for | only muster also for |
+| --- | --- | --- | --- |
+| \`catalog/services\` | any instance; with \`node-meta\`, also any node | | |
+| \`catalog/nodes\` | any node | | |
+| \`catalog/service/NAME\` | its instances and their nodes | any instance, while the service has none | their checks |
+| \`catalog/node/NAME\`, \`catalog/node-services/NAME\` | the node and its instances | | its checks |
+| \`health/service/NAME\` | its instances, and their nodes and checks | | |
+| \`health/checks/NAME\` | the service's checks; with \`node-meta\`, also their nodes | | with \`node-meta\`, its instances and their nodes' checks |
+| \`health/node/NAME\` | the node's checks | | the node and its instances |
+| \`health/state/STATE\` | the checks that it lists | other checks | a node that starts or stops matching \`node-meta\` |
+| \`kv/KEY\` | the key or its lock; with \`recurse\` or \`keys\`, any key with the prefix | | |
+| \`session/...\`, \`event/list\`, \`coordinate/...\` | the objects that it lists | | |
+| \`query\`, \`acl/...\` | the objects that it lists | a write that changes nothing | with the ID of a policy or role, any other |
+| \`internal/ui/services\` | its result | any instance, node or check | |`
 
 /**
  * @param endpoints the path and reference link of every endpoint
@@ -34,6 +57,7 @@ export function consulPage({ endpoints, commands, schemas }) {
   assertKnown('key', Object.keys(keyNotes), new Set(keys.map(({ name }) => name)))
   return blocks(
     introduction,
+    blockingQueries,
     '## Endpoints',
     table(
       ['path', 'difference'],
