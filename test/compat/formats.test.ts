@@ -77,7 +77,7 @@ t.test(
         '{"format":99,"muster":"7.0.0"}',
         /exited with 1: .*data directory data has format 99, written by muster 7\.0\.0/,
       ],
-      ['{"form', /exited with 1: .*data directory data has a damaged format marker/],
+      ['{"form', /exited with 1: .*data directory data has a damaged format marker in data\/format\.json/],
     ] as const) {
       fs.writeFileSync(marker, text)
       const before = contents()

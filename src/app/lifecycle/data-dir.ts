@@ -62,8 +62,10 @@ export const storeFolder = 'store'
 
 const formatFile = 'format.json'
 
-const checkDataDirFormat = (dataDir: string): boolean =>
-  markerNeedsWriting(readSmallFile(path.join(dataDir, formatFile)), `the data directory ${dataDir}`)
+function checkDataDirFormat(dataDir: string): boolean {
+  const file = path.join(dataDir, formatFile)
+  return markerNeedsWriting(readSmallFile(file), `the data directory ${dataDir}`, file)
+}
 
 /** Stores the format marker of a locked data directory. A full disk does not stop the agent: the next start retries. */
 export function markFormat(dataDir: string, log: Logger): void {
