@@ -1,3 +1,4 @@
+import { crashedInStorage, startsCrashReport } from './go-crash.js'
 import { lineText, type EtcdLine } from './log-line.js'
 
 /*
@@ -50,6 +51,14 @@ const diskFullPattern: ExitPattern = {
   hint: 'free up space on the disk of the data directory; etcd restarts automatically',
 }
 
+const damagedPattern: ExitPattern = {
+  regex:
+    /crc mismatch|cannot use none as id|failed to read WAL|failed to (?:recover|find|load).*snapshot|snapshot.*(?:corrupt|missing)|invalid database|page .* already freed|freelist|unexpected EOF|walpb:|wal: |snap: |tocommit\(\d+\) is out of range|freepages: failed to get all|assertion failed: page|failed to open database: (?:checksum error|version mismatch|file size too small)|failed to unmarshal (?:mvccpb|lease)|range failed to find revision pair/i,
+  kind: 'damaged',
+  reason: 'its data is damaged',
+  hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, move the "etcd" folder out of its data directory, restart the servers and restore the latest snapshot with "muster snapshot restore"; or continue with the servers whose data is intact by listing them in raft/peers.json',
+}
+
 /** The first match wins, so a full disk is reported as the cause even if it also damaged a file. */
 const patterns: readonly ExitPattern[] = [
   diskFullPattern,
@@ -83,13 +92,7 @@ const patterns: readonly ExitPattern[] = [
     reason: 'its version is older than that of its cluster',
     hint: 'install the minor version of etcd that the other servers run; etcd cannot be downgraded',
   },
-  {
-    regex:
-      /crc mismatch|cannot use none as id|failed to read WAL|failed to (?:recover|find|load).*snapshot|snapshot.*(?:corrupt|missing)|invalid database|page .* already freed|freelist|unexpected EOF|walpb:|wal: |snap: |tocommit\(\d+\) is out of range/i,
-    kind: 'damaged',
-    reason: 'its data is damaged',
-    hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, move the "etcd" folder out of its data directory, restart the servers and restore the latest snapshot with "muster snapshot restore"; or continue with the servers whose data is intact by listing them in raft/peers.json',
-  },
+  damagedPattern,
   {
     regex:
       /member count is unequal|error validating peerURLs|mismatched cluster ID|unmatched member while checking PeerURLs/,
@@ -128,17 +131,17 @@ export function explainExit(
         : 'it exited'
   const last = lines.findLast(({ level }) => level === 'error')
   // The Go runtime prints the error before its long list of goroutines.
-  const errorLine = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last
+  const errorLine = lines.find(startsCrashReport) ?? last
   const detail = errorLine === undefined ? '' : `: ${lineText(errorLine).slice(0, 500)}`
   // Ignore warnings, which are never fatal: a warning about a lost connection looks like one about a damaged file.
   const fatalLines = lines
     .filter(({ level, message }) => level === 'error' || message.startsWith('flag provided'))
     .slice(-maxErrorLines)
     .map(lineText)
-  const pattern =
-    signal === 'SIGKILL' || code === 0
-      ? undefined
-      : patterns.find(({ regex }) => fatalLines.some(text => regex.test(text)))
+  const matched =
+    patterns.find(({ regex }) => fatalLines.some(text => regex.test(text)))
+    ?? (crashedInStorage(lines) ? damagedPattern : undefined)
+  const pattern = signal === 'SIGKILL' || code === 0 ? undefined : matched
   // On a full disk etcd cannot write its own error message.
   const loggedNoError = code !== undefined && code !== 0 && pattern === undefined && last === undefined
   if (isDiskFull && (pattern?.kind === 'damaged' || loggedNoError))

@@ -52,7 +52,8 @@ export function parseLine(text: string): EtcdLine {
   if (record === undefined) {
     return {
       level: /^(panic|fatal error):/.test(text) ? 'error' : 'debug',
-      message: text.slice(0, maxFieldLength),
+      // bbolt's panics quote damaged keys, which can extend into the stored values.
+      message: text.replace(/\(hex\)[0-9a-f]+/g, '(hidden)').slice(0, maxFieldLength),
       fields: {},
     }
   }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../../lib/async/clock.js'
 import type { Logger } from '../../../../lib/telemetry/index.js'
 import { indicatesRemoval } from './exit-cause.js'
+import { startsCrashReport } from './go-crash.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
 import { parseStartupPosition, type StartupPosition } from '../startup-fallback.js'
@@ -74,10 +75,19 @@ export class EtcdLogParser {
   #onLine(line: EtcdLine): void {
     this.#isRemoved ||= indicatesRemoval(line)
     this.#log[this.#isRemoved ? 'debug' : line.level](line.message, line.fields)
-    this.#lines.push(line)
-    if (this.#lines.length > maxRetainedLines) this.#lines.splice(0, this.#lines.length - maxRetainedLines)
+    this.#retain(line)
     this.#startupPosition = parseStartupPosition(line.message) ?? this.#startupPosition
     if (line.message === 'serving peer traffic') this.#servesPeers = true
     if (line.message === 'applied snapshot') this.#onSnapshot()
+  }
+
+  /** A crash report can be longer than the limit. Its start is retained, because that has the cause. */
+  #retain(line: EtcdLine): void {
+    const [oldest] = this.#lines
+    if (oldest !== undefined && this.#lines.length === maxRetainedLines) {
+      if (startsCrashReport(oldest)) return
+      this.#lines.shift()
+    }
+    this.#lines.push(line)
   }
 }
