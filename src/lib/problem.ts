@@ -46,6 +46,7 @@ export const problemSeverities = {
   'node-rejected': 'error',
   'server-unreachable': 'warning',
   'data-diverged': 'warning',
+  'etcd-data-differs': 'error',
   'etcd-unreachable': 'error',
   'etcd-near-quota': 'warning',
   'etcd-full': 'error',

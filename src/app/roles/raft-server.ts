@@ -16,6 +16,7 @@ import type { ServerBackend } from './server-role.js'
 import { openEtcdQuota, type EtcdQuota } from './etcd-quota.js'
 import { Fullness, openSharedStore, sharedPeers } from './shared-store.js'
 import { openChangeLog } from './server-change-log.js'
+import { startHashComparison } from './server-hashes.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 
 /** The store waits for its last writes. Without a quorum, they end only when they time out or etcd stops. */
@@ -101,6 +102,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
   )
   startFailover(deps, formation, process)
+  startHashComparison(deps, { catalog, formation, etcdProcess: process })
   const quorum = openQuorum(deps, catalog)
   const readiness = readinessSourceFrom(deps, () => ({
     state: formation.state,

@@ -61,10 +61,8 @@ const serverOnlyMethods = [
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['servers/check-ports', 'servers/compare-log'],
-  ...['enter', 'entering', 'gone', 'health', 'meant', 'members', 'move-leader', 'promise', 'readdress', 'recovery'].map(
-    name => `servers/${name}`,
-  ),
-  ...['remove', 'secure', 'security', 'status'].map(name => `servers/${name}`),
+  ...['enter', 'entering', 'gone', 'hash', 'health', 'meant', 'members', 'move-leader'].map(name => `servers/${name}`),
+  ...['promise', 'readdress', 'recovery', 'remove', 'secure', 'security', 'status'].map(name => `servers/${name}`),
   ...['session/renew', 'wan/hello', 'wan/leave', 'wan/ping', 'wan/query'],
 ]
 

@@ -84,6 +84,7 @@ const expected: Readonly<Record<string, Expected>> = {
   },
   'servers/entering': open,
   'servers/gone': operatorOnly,
+  'servers/hash': { gets: 'refused' },
   'servers/health': operatorOnly,
   'servers/meant': open,
   'servers/members': open,

@@ -75,7 +75,7 @@ const defaultMember: MemberMessage = { ID: '0', name: '', peerURLs: [], isLearne
 /** For responses whose content is not needed. */
 export const readEmpty: MessageDecoder<Empty> = () => ({})
 
-const readHeader: MessageDecoder<ResponseHeader> = reader => {
+export const readHeader: MessageDecoder<ResponseHeader> = reader => {
   let revision = 0
   let raftTerm = 0
   while (reader.more) {

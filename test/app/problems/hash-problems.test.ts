@@ -1,0 +1,19 @@
+import t from 'tap'
+import { hashProblems } from '../../../src/app/problems/hash-problems.js'
+import { unrestrictedCaller } from '../../../src/policy/index.js'
+import { callerAllowed } from '../../support/caller.js'
+
+const servers = (...names: readonly string[]) => names.map(node => ({ id: node, node }))
+
+void t.test('the remedy for different etcd data depends on whether a majority exists or can exist', async t => {
+  const cases = [
+    [{ suspects: servers('s3'), majority: servers('s1', 's2'), voterCount: 3 }, 's3', /stop the agent on s3/],
+    [{ suspects: servers('s1', 's2'), majority: [], voterCount: 3 }, 's1, s2', /start the servers that are down/],
+    [{ suspects: servers('s1', 's2'), majority: [], voterCount: 2 }, 's1, s2', /peers\.json/],
+  ] as const
+  for (const [difference, subject, remedy] of cases) {
+    const source = hashProblems(() => difference)
+    t.match(source(unrestrictedCaller), [{ code: 'etcd-data-differs', subject, remedy }])
+    t.notMatch(JSON.stringify(source(callerAllowed())), /s\d/, 'the names need node:read')
+  }
+})
