@@ -22,6 +22,8 @@ export interface CatalogReads extends TableReads {
   readonly loaded: boolean
   readonly revision: Revision
   readonly health: HealthReads
+  /** The store keys whose value cannot be decoded, with the revision of that value. The tables omit them. */
+  readonly unreadableKeys: ReadonlyMap<string, Revision>
 
   readonly topics: {
     /** Advances with every revision. */

@@ -18,6 +18,7 @@ import {
 } from '../store/index.js'
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
+import { overwritingUnreadable } from './overwrite-unreadable.js'
 import { restoreSnapshot } from './restore/restore.js'
 import { savedPart, type AclScope, type SavedAt, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
@@ -30,7 +31,7 @@ export interface CatalogDeps {
   readonly store: Store
   readonly quota?: WriteQuota | undefined
   readonly clock: Clock
-  /** Called for unreadable values in the store, which are treated as absent. */
+  /** Called for unreadable values in the store, which the tables omit. */
   readonly onUnreadable?: UnreadableHandler
   /** Maximum tombstones (topics of deleted objects) tracked individually. Defaults to 10,000. */
   readonly tombstones?: number
@@ -314,9 +315,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   #commit(store: Store, plan: WritePlan<unknown>): Promise<Committed> {
+    const when = overwritingUnreadable(plan.when, this.unreadableKeys)
     return plan.then.some(isExpiring)
-      ? this.#commitExpiring(store, plan)
-      : store.commit({ when: plan.when, then: plan.then.map(toStoreWrite) })
+      ? this.#commitExpiring(store, { ...plan, when })
+      : store.commit({ when, then: plan.then.map(toStoreWrite) })
   }
 
   /** Commits with leases for expiring keys. If the transaction fails, revokes the leases that are not shared. */

@@ -40,6 +40,9 @@ export class CatalogState extends WithTables implements CatalogReads {
   get health(): HealthReads {
     return this.#current.health
   }
+  get unreadableKeys(): ReadonlyMap<string, Revision> {
+    return this.#current.unreadableKeys
+  }
   get topicCount(): number {
     return this.#topics.size
   }

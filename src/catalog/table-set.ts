@@ -1,18 +1,20 @@
 import { MusterError } from '../lib/errors.js'
-import type { StoreChange } from '../store/index.js'
+import type { Revision, StoreChange } from '../store/index.js'
 import { tableOf } from './keys.js'
 import { ServiceHealth } from './service-health.js'
 import type { RegistrationTables, Tables } from './tables.js'
 import { changedKey, type Table } from './tables/table.js'
 import type { Topics, TouchedTopics } from './topics.js'
 
-/** Called for a store value that cannot be decoded. The entry is treated as absent. */
+/** Called for a store value that cannot be decoded. The tables omit the entry. */
 export type UnreadableHandler = (key: string, error: MusterError) => void
 
 /** One copy of the tables. A load fills a new set while readers still use the current one. */
 export class TableSet<Included extends RegistrationTables & Record<string, Table<unknown>> = Tables> {
   readonly tables: Included
   readonly health: ServiceHealth
+  /** The store keys whose value cannot be decoded, with the revision of that value. */
+  readonly unreadableKeys = new Map<string, Revision>()
   readonly #byPrefix: ReadonlyMap<string, Table<unknown>>
   readonly #onUnreadable: UnreadableHandler
 
@@ -27,8 +29,10 @@ export class TableSet<Included extends RegistrationTables & Record<string, Table
     const key = changedKey(change)
     try {
       this.#byPrefix.get(tableOf(key))?.apply(change, touched)
+      if (this.unreadableKeys.size > 0) this.unreadableKeys.delete(key)
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
+      if (change.kind === 'put') this.unreadableKeys.set(key, change.entry.modified)
       this.#onUnreadable(key, error)
     }
   }

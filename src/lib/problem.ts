@@ -66,6 +66,7 @@ export const problemSeverities = {
   'acl-unbound-tokens': 'warning',
   'acl-binding-ignored': 'warning',
   'acl-replication-failing': 'error',
+  'catalog-unreadable': 'error',
   'catalog-unused': 'warning',
   'move-failed': 'error',
   'mirror-failing': 'error',

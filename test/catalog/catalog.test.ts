@@ -1,4 +1,5 @@
 import t from 'tap'
+import { kvCas } from '../../src/catalog/commands/kv/kv.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { Catalog, deregister, nodeKey, register, removeNode, serviceKey } from '../../src/catalog/index.js'
 import type { CatalogCommand } from '../../src/catalog/index.js'
@@ -263,7 +264,7 @@ void t.test('catalog read barriers requested in the same tick share one barrier 
   t.equal(barriers, 2)
 })
 
-void t.test('the catalog calls onUnreadable for a stored entry it cannot decode, and treats it as absent', async t => {
+void t.test('the catalog calls onUnreadable for a stored entry it cannot decode, and omits it', async t => {
   const store = openMemoryStore()
   await store.commit({
     when: [],
@@ -288,6 +289,19 @@ void t.test('the catalog calls onUnreadable for a stored entry it cannot decode,
   t.equal(catalog.health.topics.instances('web').index, catalog.revision)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   t.equal(catalog.health.instances('web').length, 1, 'a registration overwrites the unreadable entry')
+  catalog.close()
+  await store.close()
+})
+
+void t.test('a registration replaces an undecodable node, but a check-and-set replaces no undecodable key', async t => {
+  const store = openMemoryStore()
+  const value = Buffer.from('garbage')
+  await store.commit({ when: [], then: ['node/n1', 'kv/a'].map(key => ({ kind: 'put', key, value })) })
+  const catalog = await Catalog.open({ store, clock: systemClock })
+  t.strictSame([...catalog.unreadableKeys.keys()].sort(), ['kv/a', 'node/n1'])
+  await catalog.execute(register({ ...node, service: { name: 'web' } }))
+  await t.rejects(catalog.execute(kvCas({ key: 'a', flags: 0n, value }, 0)), { code: 'CATALOG_CONFLICT' })
+  t.strictSame([...catalog.unreadableKeys.keys()], ['kv/a'])
   catalog.close()
   await store.close()
 })

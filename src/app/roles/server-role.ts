@@ -41,6 +41,7 @@ import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
 import { isSecondary } from '../../config/index.js'
 import { bindingProblems } from '../problems/binding-problems.js'
+import { unreadableEntryProblems } from '../problems/entry-problems.js'
 import { enforcementProblems } from '../problems/enforcement-problems.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
 import { openSnapshots } from '../snapshots/server-snapshots.js'
@@ -146,6 +147,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
     rejectionProblems(() => membership.rejection, settings.nodeName),
     restoreProblems(catalog, datacenter),
+    unreadableEntryProblems(catalog),
   )
   const snapshots = openSnapshots(deps, catalog, clusterId, membership)
 

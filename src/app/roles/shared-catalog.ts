@@ -61,5 +61,5 @@ export function openQuorum({ clock, closers }: RoleDeps, catalog: Catalog): Quor
 export const logUnreadableEntry =
   (log: RoleDeps['log']) =>
   (key: string, error: MusterError): void => {
-    log.error('cannot decode a store entry; treating it as absent', { key, error: error.message })
+    log.error('cannot decode a store entry', { key, error: error.message })
   }

@@ -115,6 +115,9 @@ export class Overlay implements DraftReads {
     this.#base = base
   }
 
+  get unreadableKeys(): DraftReads['unreadableKeys'] {
+    return this.#base.unreadableKeys
+  }
   get revision(): Revision {
     return this.#base.revision
   }

@@ -5,6 +5,7 @@ import {
   kvDelete,
   kvDeleteCas,
   kvDeleteTree,
+  kvKey,
   kvPut,
   kvRelease,
   type CatalogCommand,
@@ -96,6 +97,7 @@ function get({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiRes
       const entry = catalog.kv.get(key)
       // A blocking caller may have lost its permission while waiting.
       if (!aclFilter.canRead('key', key)) throw denied(request.caller, 'key', 'read', key)
+      if (entry === undefined && catalog.unreadableKeys.has(kvKey(key))) throw unreadableKey(key)
       if (entry === undefined) return notFoundBody
       return raw
         ? { status: 200, type: 'text/plain', bytes: entry.value, headers: rawHeaders }
@@ -103,6 +105,12 @@ function get({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiRes
     },
   })
 }
+
+/** A 404 would make the application use its default, or create the key again. */
+const unreadableKey = (key: string): MusterError =>
+  new MusterError('CATALOG_UNREADABLE', `the stored value of key ${JSON.stringify(key)} cannot be decoded`, {
+    hint: 'run "muster doctor" on the servers for the remedy',
+  })
 
 function list(
   { catalog, reads }: RouteDeps,

@@ -9,7 +9,7 @@ type TableSubset<Table extends keyof CatalogReads, Reads extends keyof CatalogRe
 }
 
 /** What a draft reads: the catalog, possibly overlaid with earlier writes of the same transaction. */
-export type DraftReads = Pick<CatalogReads, 'revision'>
+export type DraftReads = Pick<CatalogReads, 'revision' | 'unreadableKeys'>
   & TableSubset<'nodes', 'find' | 'withId'>
   & TableSubset<'services', 'get' | 'ofNode' | 'spellings'>
   & TableSubset<'checks', 'get' | 'ofNode' | 'ofInstance'>

@@ -48,7 +48,7 @@ export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
 export function deleteKv(draft: KeyDraft, key: string): void {
   assertKeyNotMirrored(draft.state, key)
   assertNotDeclared(draft, 'key', key)
-  if (draft.state.kv.get(key) === undefined) return
+  if (draft.state.kv.get(key) === undefined && !draft.state.unreadableKeys.has(kvKey(key))) return
   draft.delete(kvKey(key))
   // Delete the lock key even if it does not exist, so that a concurrent acquire conflicts with this write and waits for
   // it.
