@@ -188,6 +188,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   if (settings.dataDir !== '') {
     removeStaleTempFiles(settings.dataDir, log)
     markFormat(settings.dataDir, log)
+    persistence.repairJournal()
   }
   config.persistLastGood()
   const membership: Membership = server?.openMembership(role, deps, options) ?? role.membership

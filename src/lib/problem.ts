@@ -17,6 +17,7 @@ export const problemSeverities = {
   'alias-unreadable': 'error',
   'advisory-failing': 'warning',
   'registrations-unsaved': 'error',
+  'registrations-lost': 'warning',
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',
   'disk-full': 'error',

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
@@ -6,6 +7,7 @@ import { GroupCommit } from '../../lib/async/group-commit.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { JournalFile } from './journal-file.js'
+import { RecordedSize } from './recorded-size.js'
 
 /** Milliseconds from a failed write to the next attempt. The delay doubles with each failure, up to `max`. */
 const retryMs = { min: 1_000, max: 10_000 } as const
@@ -59,11 +61,15 @@ export class EntryLog {
     this.#clock = clock
     this.#log = log
     ensureFolder(dirname(path), 0o700)
-    this.#file = new JournalFile(path, compactionSlackBytes)
+    this.#file = new JournalFile(path, compactionSlackBytes, new RecordedSize(path))
     this.#groupCommit = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable
     if (damaged)
-      log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
+      log.warn('the registration journal is damaged or has lost content', {
+        path,
+        unreadableLines: lines,
+        copy: this.#file.damagedCopy,
+      })
   }
 
   entries(): readonly (readonly [string, unknown])[] {
@@ -72,6 +78,17 @@ export class EntryLog {
 
   get unsaved(): number {
     return this.#unsaved.size
+  }
+
+  /** The copy of a damaged journal, from when the damage is found until the operator deletes the copy. */
+  get damagedCopy(): string | undefined {
+    const { isDamaged, damagedCopy } = this.#file
+    return isDamaged || existsSync(damagedCopy) ? damagedCopy : undefined
+  }
+
+  /** Copies a damaged journal aside, and rewrites it. A failure is logged and retried. */
+  repair(): void {
+    if (this.#file.isDamaged) this.flush().catch(() => undefined)
   }
 
   /**
@@ -137,7 +154,7 @@ export class EntryLog {
   /** Writes if necessary, and returns for each ID whether its entry is on disk. */
   async #save(ids: readonly WaitTarget[]): Promise<readonly (true | Error)[]> {
     try {
-      if (this.#changed.size > 0 || ids.some(id => this.#isUnsaved(id))) await this.#write()
+      if (this.#changed.size > 0 || this.#file.isDamaged || ids.some(id => this.#isUnsaved(id))) await this.#write()
       return ids.map(() => true)
     } catch (error) {
       if (!(error instanceof Error)) throw error

@@ -1,13 +1,17 @@
-import { copyFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, writeFile } from 'node:fs/promises'
 import { openToAppend, replaceFile, type AppendedFile } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { tryParseJson } from '../../lib/data/plain-data.js'
+import type { RecordedSize } from './recorded-size.js'
 
 /** Lines that could not be parsed when the journal was opened. */
 export interface Unreadable {
   readonly lines: number
-  /** Whether any line but the last is affected. A crash can truncate only the last line. */
+  /**
+   * Whether any line but the last is affected, or the file is shorter than its recorded size. A crash can truncate only
+   * the last line.
+   */
   readonly damaged: boolean
 }
 
@@ -22,6 +26,7 @@ export class JournalFile {
   /** Current JSON by key, including unwritten changes. */
   readonly #live = new Map<string, string>()
   readonly #slack: number
+  readonly #recordedSize: RecordedSize | undefined
   #liveBytes = 0
   #fileBytes = 0
   /** Set when the file's content is unknown or its last line is truncated. */
@@ -34,9 +39,10 @@ export class JournalFile {
    * @param slack bytes allowed beyond twice the live content before the file is compacted
    * @throws MusterError NOT_A_FILE, or a system error
    */
-  constructor(path: string, slack = 1024 * 1024) {
+  constructor(path: string, slack = 1024 * 1024, recordedSize?: RecordedSize) {
     this.path = path
     this.#slack = slack
+    this.#recordedSize = recordedSize
     this.unreadable = this.#read()
     this.#needsDamagedCopy = this.unreadable.damaged
   }
@@ -58,6 +64,16 @@ export class JournalFile {
   /** Whether the file must be written even if nothing changes. */
   get mustRewrite(): boolean {
     return this.#rewrite
+  }
+
+  /** Whether the file is damaged, and no write has replaced it yet. */
+  get isDamaged(): boolean {
+    return this.#needsDamagedCopy
+  }
+
+  /** Where a write saves a damaged file before it replaces the file. */
+  get damagedCopy(): string {
+    return `${this.path}.damaged`
   }
 
   /** Sets a value, or deletes the key if `json` is undefined. Returns false if nothing changed. */
@@ -87,9 +103,16 @@ export class JournalFile {
       this.#rewrite = true
       throw error
     }
+    // An agent that is killed records nothing when it ends. This size still reveals a journal that was emptied.
+    if (this.#recordedSize?.bytes === 0) await this.#recordedSize.record(this.#fileBytes)
   }
 
   async close(): Promise<void> {
+    if (this.#file !== undefined && !this.#rewrite) await this.#recordedSize?.record(this.#fileBytes)
+    await this.#closeFile()
+  }
+
+  async #closeFile(): Promise<void> {
     const file = this.#file
     this.#file = undefined
     await file?.close()
@@ -115,9 +138,11 @@ export class JournalFile {
       else this.set(entry[0], entry.length === 1 ? undefined : JSON.stringify(entry[1]))
     }
     this.#fileBytes = Buffer.byteLength(text)
+    const wholeLineBytes = this.#fileBytes - Buffer.byteLength(lines.at(-1) ?? '')
+    const hasShrunk = wholeLineBytes < (this.#recordedSize?.bytes ?? 0)
     // The last line may be truncated, which would corrupt a line appended to it.
-    this.#rewrite = skipped.length > 0 || (text !== '' && !text.endsWith('\n'))
-    return { lines: skipped.length, damaged: skipped.some(at => at < lines.length - 1) }
+    this.#rewrite = hasShrunk || skipped.length > 0 || (text !== '' && !text.endsWith('\n'))
+    return { lines: skipped.length, damaged: hasShrunk || skipped.some(at => at < lines.length - 1) }
   }
 
   async #append(text: string): Promise<void> {
@@ -127,14 +152,21 @@ export class JournalFile {
   }
 
   async #replace(): Promise<void> {
-    await this.close()
+    await this.#closeFile()
     // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
-    if (this.#needsDamagedCopy) await unlessMissing(copyFile(this.path, `${this.path}.damaged`))
+    if (this.#needsDamagedCopy) await this.#copyDamaged()
+    this.#recordedSize?.forget()
     const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)
     this.#fileBytes = Buffer.byteLength(text)
     this.#rewrite = false
     this.#needsDamagedCopy = false
+  }
+
+  /** A missing file gets an empty copy, because the copy also records the loss. */
+  #copyDamaged(): Promise<void> {
+    if (existsSync(this.path)) return copyFile(this.path, this.damagedCopy)
+    return writeFile(this.damagedCopy, '', { flag: 'a', mode: 0o600 })
   }
 }
 

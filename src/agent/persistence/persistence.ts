@@ -66,6 +66,10 @@ export interface Persistence {
   flushStatuses(): Promise<void>
   /** Returns the number of services, checks and maintenance markers whose write failed. */
   unsaved(): number
+  /** Returns the path of the copy of a damaged journal of registrations, until the operator deletes that copy. */
+  damagedJournal(): string | undefined
+  /** Makes that copy, and rewrites the journal. Call it once the data directory is locked. */
+  repairJournal(): void
   close(): Promise<void>
   /** Closes without further writes. Used after a failed start, since the directory may belong to another agent. */
   discard(): Promise<void>
@@ -86,12 +90,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const revisions = new Journal(join(dataDir, 'config', 'revisions'), clock, log)
   const suspects = new Journal(join(dataDir, 'config', 'suspects'), clock, log)
   const files = [registered, statuses, texts, sources, baselines, revisions, suspects]
-  const legacy = legacyRegistrations(dataDir, log)
-  const migrated = [
-    ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
-    ...legacy.checks.map(([id, check]) => [checkPrefix + id, check] as const),
-  ]
-  if (migrated.length > 0) registered.importEntries(migrated, legacy.remove)
+  importLegacyRegistrations(registered, dataDir, log)
   const stored = registered.entries()
   const found = {
     services: parseEntries(stored, servicePrefix, parsePersistedService, log),
@@ -127,6 +126,10 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     },
     flushStatuses: () => statuses.flush(),
     unsaved: () => registered.unsaved,
+    damagedJournal: () => registered.damagedCopy,
+    repairJournal: () => {
+      registered.repair()
+    },
     close: async () => {
       await Promise.all(files.map(file => file.close()))
     },
@@ -134,6 +137,15 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
       await Promise.all(files.map(file => file.discard()))
     },
   }
+}
+
+function importLegacyRegistrations(registered: EntryLog, dataDir: string, log: Logger): void {
+  const legacy = legacyRegistrations(dataDir, log)
+  const migrated = [
+    ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
+    ...legacy.checks.map(([id, check]) => [checkPrefix + id, check] as const),
+  ]
+  if (migrated.length > 0) registered.importEntries(migrated, legacy.remove)
 }
 
 const parseStatuses = (journal: Journal): Restored['statuses'] =>
@@ -210,6 +222,8 @@ export function noPersistence(): Persistence {
     setStatus: () => undefined,
     flushStatuses: done,
     unsaved: () => 0,
+    damagedJournal: () => undefined,
+    repairJournal: () => undefined,
     close: done,
     discard: done,
   }

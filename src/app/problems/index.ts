@@ -15,6 +15,7 @@ import { advisoryProblems, aliasProblems, lateCheckProblems, retainedCheckProble
 import { configProblems, overrideProblems } from './config-problems.js'
 import { diskProblems } from './disk-problems.js'
 import { dnsProblems } from './dns-problems.js'
+import { lostRegistrationProblems } from './journal-problems.js'
 import { moveProblems, unusedCatalogProblems } from './move-problems.js'
 import type { ProblemSource } from './problem-list.js'
 import { reapedServiceProblems, sourceProblems } from './source-problems.js'
@@ -52,6 +53,7 @@ export function agentProblems(deps: AgentProblemsDeps, components: AgentComponen
     certificateProblems(certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),
     syncLagProblems(agent),
+    lostRegistrationProblems(config.persistence),
     retainedCheckProblems(agent),
     aliasProblems(agent),
     advisoryProblems(agent),

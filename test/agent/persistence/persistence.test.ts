@@ -154,7 +154,7 @@ t.test('unreadable lines in the file of saved registrations are skipped, and the
     ['good'],
   )
   t.strictSame(log.messages('warn'), [
-    'skipped unreadable lines in the registration journal',
+    'the registration journal is damaged or has lost content',
     'skipped persisted entries in an unsupported format',
   ])
   await second.putService(service('more'))
@@ -359,7 +359,7 @@ t.test('a failed write of registrations is retried at shutdown, and logged as lo
     await t.rejects(persistence.putService(service(isBack ? 'web' : 'db')))
     if (isBack) fs.mkdirSync(services)
     await persistence.close()
-    t.equal(fs.existsSync(services) && fs.readdirSync(services).length, isBack && 1)
+    t.equal(fs.existsSync(path.join(services, 'journal')), isBack)
     t.equal(log.messages('error').at(-1)?.includes('will be lost on restart'), !isBack)
   }
 })
