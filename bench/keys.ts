@@ -1,4 +1,4 @@
-import type { ClusterAgent } from '../test/support/cluster-agent.js'
+import { benchKey, writeKeys } from './support/many-keys.js'
 import { withSingleServer } from './support/single-server.js'
 import { residentMegabytes } from './support/memory.js'
 import { row } from './support/row.js'
@@ -11,12 +11,12 @@ const count = 100_000
 export async function run(): Promise<void> {
   await withSingleServer({}, async agent => {
     const before = residentMegabytes(agent.pid ?? 0)
-    const written = await timed(() => write(agent))
+    const written = await timed(() => writeKeys(agent.url, count))
     row('keys', `writing ${count.toLocaleString('en')} keys in transactions of 64`, ms(written), '')
     await agent.stop()
     const startedAt = performance.now()
     await agent.start()
-    await timeUntil(async () => (await agent.api(`/v1/kv/${key(count - 1)}`)).status === 200)
+    await timeUntil(async () => (await agent.api(`/v1/kv/${benchKey(count - 1)}`)).status === 200)
     row('keys', 'restart until the last key is served', ms(performance.now() - startedAt), 'goal <= 2000 ms')
     row(
       'keys',
@@ -28,36 +28,17 @@ export async function run(): Promise<void> {
       ['reading all entries (?recurse)', '/v1/kv/?recurse'],
       ['listing all keys (?keys)', '/v1/kv/?keys'],
       ['listing keys up to a separator', '/v1/kv/bench/?keys&separator=/'],
-      ['reading a prefix of 100', `/v1/kv/${key(0).replace(/[^/]*$/, '')}?recurse`],
+      ['reading a prefix of 100', `/v1/kv/${benchKey(0).replace(/[^/]*$/, '')}?recurse`],
     ] as const) {
       const times: number[] = []
       for (let i = 0; i < 5; i++) times.push(await timed(async () => (await agent.api(target)).arrayBuffer()))
       row('keys', label, ms(times.sort((a, b) => a - b)[2] ?? Number.NaN), '')
     }
     const put = await timed(async () => {
-      for (let i = 0; i < 200; i++) await agent.put(`/v1/kv/${key(i)}`, 'new')
+      for (let i = 0; i < 200; i++) await agent.put(`/v1/kv/${benchKey(i)}`, 'new')
     })
     row('keys', 'one PUT among them', ms(put / 200), '')
   })
-}
-
-const key = (number: number): string => `bench/${Math.floor(number / 100)}/${number % 100}`
-
-async function write(agent: ClusterAgent): Promise<void> {
-  const value = Buffer.alloc(100, 'v').toString('base64')
-  for (let from = 0; from < count; from += 64 * 8) {
-    await Promise.all(
-      Array.from({ length: 8 }, async (_, part) => {
-        const first = from + part * 64
-        const keys = Array.from({ length: Math.max(0, Math.min(64, count - first)) }, (_, i) => key(first + i))
-        if (keys.length > 0)
-          await agent.put(
-            '/v1/txn',
-            keys.map(Key => ({ KV: { Verb: 'set', Key, Value: value } })),
-          )
-      }),
-    )
-  }
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {

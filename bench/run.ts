@@ -30,6 +30,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   'cold': () => import('./cold.js'),
   'acl': () => import('./acl.js'),
   'keys': () => import('./keys.js'),
+  'bulk': () => import('./bulk.js'),
   'watchers': () => import('./watchers.js'),
   'watches': () => import('./watches.js'),
   'reconnect': () => import('./reconnect.js'),
