@@ -38,6 +38,9 @@ const flappingBytes = 2 * bytesPerPeriod
 /** The share of `maxBytes` that the first repeats of a large entry may take. */
 const burstShare = 0.01
 
+/** The time of a file may be this far ahead of the clock. */
+const clockSlackMs = 1000
+
 /** Entries that were lost, until the gap is written. */
 interface Loss {
   readonly since: number
@@ -228,7 +231,8 @@ export class ChangeLog {
   }
 
   #gap(since: number, until: number, reason: string): ChangeEntry {
-    return gapEntry(this.#deps.server, since, until, reason)
+    // If the clock was set back during the gap, its start is unknown.
+    return gapEntry(this.#deps.server, since > until + clockSlackMs ? 0 : since, until, reason)
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Clock } from '../lib/async/clock.js'
 import { grouped } from '../lib/data/grouped.js'
 import { problemSeverities, type Problem, type ReadPermission } from '../lib/problem.js'
 import { readAll } from '../model/acl/read-permissions.js'
@@ -18,22 +19,27 @@ const keyOf = ({ code, kind, subject, at }: Problem): string =>
 
 /** Builds an agent's problem reports. It remembers when it first saw each problem, since few have a time. */
 export class ProblemSummarizer {
+  /** Monotonic. */
   #firstSeen: ReadonlyMap<string, number> = new Map()
 
   /**
    * @param all errors first
    * @param mask removes secrets from a text
    */
-  summarize(all: readonly Problem[], mask: (text: string) => string, now: number): ProblemReport {
+  summarize(all: readonly Problem[], mask: (text: string) => string, clock: Clock): ProblemReport {
+    const now = clock.now()
+    const monotonic = clock.monotonic()
     const byKey = grouped(all, keyOf)
-    this.#firstSeen = new Map([...byKey.keys()].map(key => [key, this.#firstSeen.get(key) ?? now]))
+    this.#firstSeen = new Map([...byKey.keys()].map(key => [key, this.#firstSeen.get(key) ?? monotonic]))
     const distinct = [...byKey.values()].flatMap(equal => equal.slice(0, 1))
     // The codes take turns, so that many problems of one kind do not hide another kind.
     const ordered = [...grouped(distinct, ({ code, kind }) => `${code} ${affectsFiles(code, kind)}`).values()]
       .flatMap(problems => problems.map((problem, turn) => ({ problem, turn })))
       .sort((a, b) => a.turn - b.turn)
     const summaries = ordered.slice(0, maxReportedProblems).map(({ problem }) => {
-      const { code, since = this.#firstSeen.get(keyOf(problem)) ?? now } = problem
+      const { code, since = now } = problem
+      // `since` is too late if the clock was set back.
+      const age = Math.max(now - since, monotonic - (this.#firstSeen.get(keyOf(problem)) ?? monotonic))
       const { requires = [], otherwise } = problem.visibility?.() ?? {}
       const subject = mask(problem.subject)
       return {
@@ -42,7 +48,7 @@ export class ProblemSummarizer {
         isError: problemSeverities[code] === 'error',
         // The end of a path is what identifies it.
         subject: subject.length > maxSubjectLength ? `...${subject.slice(-maxSubjectLength)}` : subject,
-        age: Math.max(0, Math.round(now - since)),
+        age: Math.round(age),
         requires: compacted(requires, mask),
         otherwise,
       }

@@ -14,7 +14,7 @@ import type { NamedFiles } from '../../src/agent/sources/files/reload.js'
 import { Catalog } from '../../src/catalog/index.js'
 import { createCheckRunner, type RunnerDependencies } from '../../src/checks/index.js'
 import { ClusterMembership } from '../../src/cluster/index.js'
-import { systemClock } from '../../src/lib/async/clock.js'
+import { systemClock, type Clock } from '../../src/lib/async/clock.js'
 import { StallClock } from '../../src/lib/async/stall-clock.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { plainTls } from '../checks/definition.js'
@@ -59,6 +59,7 @@ export async function startNode(
   options: {
     env?: Readonly<Record<string, string>>
     dev?: boolean
+    clock?: Clock
     watch?: boolean
     catalog?: Catalog
     beforeStart?: (agent: Agent) => Promise<void>
@@ -148,7 +149,7 @@ export async function startNode(
       options.onRunner?.(complete)
       return createCheckRunner(complete)
     },
-    clock: systemClock,
+    clock: options.clock ?? systemClock,
     random: () => 0.5,
     log,
     metrics,

@@ -75,6 +75,22 @@ for (const how of ['a crash', 'a run with the log disabled'])
     ])
   })
 
+t.test('a gap has no start if the clock was set back while the server was down', async t => {
+  const { start, files } = onDisk(t)
+  const first = start()
+  first.changeLog.append(entry(systemClock, 'a'))
+  await first.entries()
+  const tomorrow = new Date(Date.now() + 86_400_000)
+  fs.utimesSync(files()[0] ?? '', tomorrow, tomorrow)
+  const second = start()
+  await second.changeLog.close()
+  const { entries } = await second.read({ until: Date.now() })
+  t.match(
+    entries.find(({ Kind }) => Kind === 'gap'),
+    { Since: new Date(0).toISOString() },
+  )
+})
+
 t.test('an empty log has a gap only on a server that has run before', async t => {
   for (const wasServer of [true, false]) {
     const { changeLog, entries } = onDisk(t).start({ wasServer })

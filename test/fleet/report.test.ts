@@ -35,7 +35,11 @@ t.test('a report has no secret and no file contents, and a source that fails yie
 t.test('a report is bounded, and many problems of one kind hide no other kind', async t => {
   const visibility = services(numbered(5000))
   const all = numbered(3000, 'x'.repeat(1000)).map(subject => problem(subject, { visibility }))
-  const report = new ProblemSummarizer().summarize([...all, problem('/data', { code: 'disk-full' })], String, 0)
+  const report = new ProblemSummarizer().summarize(
+    [...all, problem('/data', { code: 'disk-full' })],
+    String,
+    new FakeClock(),
+  )
   t.match(report, { isTruncated: true, problems: [{ code: 'config-error' }, { code: 'disk-full' }] })
   t.ok(JSON.stringify(report).length < 4200)
   t.strictSame(readProblemReport(JSON.parse(JSON.stringify(report))), report, 'a server accepts all of it')
@@ -43,14 +47,12 @@ t.test('a report is bounded, and many problems of one kind hide no other kind', 
 
 t.test('the errors of one file are one problem, whose age counts from its first report', async t => {
   const summarizer = new ProblemSummarizer()
-  const ages = (lines: readonly number[], now: number) =>
-    summarizer
-      .summarize(
-        lines.map(line => problem(`a:${line}`, { at: { file: 'a', line } })),
-        String,
-        now,
-      )
-      .problems.map(({ age }) => age)
+  const clock = new FakeClock()
+  const ages = (lines: readonly number[], at: number) => {
+    clock.stall(at - clock.monotonic())
+    const problems = lines.map(line => problem(`a:${line}`, { at: { file: 'a', line } }))
+    return summarizer.summarize(problems, String, clock).problems.map(({ age }) => age)
+  }
   t.strictSame([ages([1, 2], 0), ages([2], 50), ages([], 60), ages([1], 70)], [[0], [50], [], [0]])
 })
 
@@ -78,4 +80,15 @@ t.test('a report expires, and a heartbeat without a report removes the previous 
   t.strictSame(table.list(), [{ id: 'a', age: 5000, report }])
   await clock.advance(1000)
   t.strictSame(table.list(), [])
+})
+
+t.test('a problem goes on aging after the clock is set back', async t => {
+  const summarizer = new ProblemSummarizer()
+  const clock = new FakeClock()
+  const problems = [problem('a'), problem('b', { since: clock.now() })]
+  const ages = () => summarizer.summarize(problems, String, clock).problems.map(({ age }) => age)
+  ages()
+  clock.jump(-86_400_000)
+  await clock.advance(5000)
+  t.strictSame(ages(), [5000, 5000])
 })

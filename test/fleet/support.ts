@@ -41,7 +41,7 @@ export async function newFleet(t: Test) {
     const held: HeldReport = {
       id: idOf(name),
       age,
-      report: new ProblemSummarizer().summarize(all, String, clock.now()),
+      report: new ProblemSummarizer().summarize(all, String, clock),
     }
     const reports = [held, ...(responses.get(idOf(server))?.reports ?? [])]
     responses.set(idOf(server), { reports, snapshots: { age: 41 * 60_000 } })

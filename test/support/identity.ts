@@ -17,6 +17,7 @@ export function testIdentity({
   readonly kind?: 'server' | 'client'
   readonly hours?: number
   readonly verifyIncoming?: boolean
+  readonly now?: () => number
 } = {}): ClusterIdentity {
   return new ClusterIdentity({
     keyring: new Keyring(keys.map(readEncryptionKey) as [EncryptionKey, ...EncryptionKey[]], () => undefined),

@@ -65,6 +65,6 @@ function dueEnrollments(deps: EnrollmentReaperDeps, deadlines: WeakMap<Enrollmen
 function timeToJoin({ catalog, clock, reconnectTimeout }: EnrollmentReaperDeps, { tokens }: Enrollment): number {
   // Only the time of day is known of another server's write. The factor allows for a clock that differs.
   const now = clock.now()
-  const isRecent = tokens.some(id => now - (catalog.tokens.get(id)?.createTime ?? 0) < 2 * firstHeartbeatMs)
+  const isRecent = tokens.some(id => Math.abs(now - (catalog.tokens.get(id)?.createTime ?? 0)) < 2 * firstHeartbeatMs)
   return isRecent ? Math.min(firstHeartbeatMs, reconnectTimeout) : reconnectTimeout
 }

@@ -92,14 +92,11 @@ const openAutoEncryptIdentity = (
   names: AgentNames,
   { clock, tokens }: IdentityDeps,
 ): AutoEncryptIdentity =>
-  new AutoEncryptIdentity(
-    async address => {
-      const client = createRpcClient({ clock, secured: { identity: requester, trusted: 'servers' } })
-      try {
-        return await fetchCertificate(client, address, names, tokens.agent)
-      } finally {
-        client.close()
-      }
-    },
-    () => clock.monotonic(),
-  )
+  new AutoEncryptIdentity(async address => {
+    const client = createRpcClient({ clock, secured: { identity: requester, trusted: 'servers' } })
+    try {
+      return await fetchCertificate(client, address, names, tokens.agent)
+    } finally {
+      client.close()
+    }
+  }, clock)

@@ -60,7 +60,7 @@ export class ProblemList {
       const mask = (text: string): string => maskMessage(text, this.#secrets)
       // `no-servers` is omitted, because it is no longer true once a server receives this report.
       const problems = this.#unmasked(unrestrictedCaller).filter(({ code }) => code !== 'no-servers')
-      return { ...this.#summarizer.summarize(problems, mask, clock.now()), deployment: this.deploymentReport?.() }
+      return { ...this.#summarizer.summarize(problems, mask, clock), deployment: this.deploymentReport?.() }
     } catch {
       return undefined
     }

@@ -28,6 +28,7 @@ import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enr
 import { MirrorTask } from '../migration/mirror-task.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
+import { postdatedTokenProblems } from '../problems/postdated-tokens.js'
 import { restoreProblems, revivedTokenProblems } from '../problems/restore-problems.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds, isClosedPort } from '../../lib/net/host-responds.js'
@@ -335,7 +336,8 @@ function monitorAcls(
   if (!settings.acl.enabled) return
   const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
   problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))
-  problems.add(revivedTokenProblems(catalog, () => identities.agent.keyring?.keys[0].servers.publicKey, clock))
+  const ca = () => identities.agent.keyring?.keys[0].servers.publicKey
+  problems.add(revivedTokenProblems(catalog, ca, clock), postdatedTokenProblems(catalog, ca, clock))
   if (isSecondary(settings)) problems.add(replicationProblems(catalog, settings.primaryDatacenter))
   else problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }

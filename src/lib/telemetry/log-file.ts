@@ -2,7 +2,7 @@ import { closeSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs
 import { basename, dirname, extname, join, normalize, sep } from 'node:path'
 import type { Clock } from '../async/clock.js'
 import { errorCode, errorMessage, MusterError } from '../errors.js'
-import { ensureFolder } from '../fs/folder.js'
+import { ensureFolder, tryListFolder } from '../fs/folder.js'
 
 /** The `log_file` and `log_rotate_*` settings. */
 export interface LogFileOptions {
@@ -45,6 +45,8 @@ export class LogFile {
     this.#stem = basename(path, extname(path))
     try {
       ensureFolder(this.#folder)
+      // If the clock was set back, a file named after the time would sort first, and be pruned before older ones.
+      this.#lastStamp = Number((this.#ownFiles(tryListFolder(this.#folder)).at(-1)?.stamp ?? 0n) / 1_000_000n)
       this.#open()
     } catch (error) {
       throw new MusterError('LOG_FILE', `cannot write the log file ${options.path}: ${errorMessage(error)}`, {
@@ -95,15 +97,23 @@ export class LogFile {
     this.#openedAt = this.#clock.monotonic()
   }
 
+  /** Returns this log's files, oldest first, with the nanoseconds in their names. */
+  #ownFiles(names: readonly string[]): readonly { readonly name: string; readonly stamp: bigint }[] {
+    const digits = (name: string): string => name.slice(this.#stem.length + 1, name.length - this.#extension.length)
+    return names
+      .filter(
+        name => name.startsWith(`${this.#stem}-`) && name.endsWith(this.#extension) && /^\d{1,21}$/.test(digits(name)),
+      )
+      .map(name => ({ name, stamp: BigInt(digits(name)) }))
+      .sort((a, b) => Number(a.stamp - b.stamp))
+  }
+
   /** Removes this log's oldest files, by the timestamps in their names. */
   #prune(): void {
     const { rotateMaxFiles } = this.#options
     if (rotateMaxFiles === 0) return
-    const stamp = (name: string): string => name.slice(this.#stem.length + 1, name.length - this.#extension.length)
-    const ours = readdirSync(this.#folder)
-      .filter(name => name.startsWith(`${this.#stem}-`) && name.endsWith(this.#extension) && /^\d+$/.test(stamp(name)))
-      .sort((a, b) => Number(BigInt(stamp(a)) - BigInt(stamp(b))))
-    for (const name of ours.slice(0, Math.max(0, ours.length - Math.max(0, rotateMaxFiles)))) {
+    const ours = this.#ownFiles(readdirSync(this.#folder))
+    for (const { name } of ours.slice(0, Math.max(0, ours.length - Math.max(0, rotateMaxFiles)))) {
       try {
         unlinkSync(join(this.#folder, name))
       } catch (error) {

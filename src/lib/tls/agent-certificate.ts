@@ -13,6 +13,8 @@ export interface AgentNames {
 export interface AgentCertificate {
   readonly cert: string
   readonly key: string
+  /** In wall-clock milliseconds. */
+  readonly issuedAt: number
   /** When to renew, in wall-clock milliseconds. Well before expiry, to allow for peers whose clocks are ahead. */
   readonly renewAt: number
 }
@@ -35,8 +37,12 @@ export function createAgentCertificate(issuer: Issuer, names: AgentNames, now: n
   const privateKey = newKey('ed25519')
   const cert = signAgentCertificate(issuer, names, privateKey, now)
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
-  return { cert, key, renewAt: now + validity.renew }
+  return { cert, key, issuedAt: now, renewAt: now + validity.renew }
 }
+
+/** Also true once the clock has been set back, because the certificate may then start in the future. */
+export const needsRenewal = ({ issuedAt, renewAt }: AgentCertificate, now: number): boolean =>
+  now < issuedAt || now >= renewAt
 
 /**
  * Signs a PEM certificate for an existing key, which may be another agent's.

@@ -1,5 +1,6 @@
 import { X509Certificate, type KeyObject } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
+import type { Clock } from '../async/clock.js'
 import { MusterError, errorMessage } from '../errors.js'
 import { tlsVersions } from '../net/certificates/tls-settings.js'
 import type { AgentIdentity } from './agent-identity.js'
@@ -24,9 +25,10 @@ export type KeyIdentity = Pick<
 
 /**
  * Renewal delays in milliseconds. `usual` is far below the certificate's lifetime of days. `change` follows a key
- * change, and is long enough for all servers to apply it.
+ * change, and is long enough for all servers to apply it. `invalid` applies while the certificate is not valid by this
+ * machine's clock, as when the clock of the server that issued it was wrong.
  */
-const renewAfter = { usual: 3_600_000, change: 5000 }
+const renewAfter = { usual: 3_600_000, change: 5000, invalid: 5000 }
 
 /**
  * The identity of a client agent with neither files nor a key. It fetches a certificate from a server before its first
@@ -37,24 +39,24 @@ export class AutoEncryptIdentity implements KeyIdentity {
   readonly verifyIncoming = false
   readonly verifyOutgoing = true
   readonly #fetch: (address: string) => Promise<IssuedCertificate>
-  readonly #now: () => number
+  readonly #clock: Clock
   #options: HandshakeOptions = { requestCert: true, rejectUnauthorized: false, minVersion: tlsVersions.tls13 }
   #context: SecureContext | undefined
   #cas: readonly { readonly kind: TlsPeer['kind']; readonly publicKey: KeyObject }[] = []
+  /** Monotonic. */
   #renewAt = 0
+  /** `fetchedAt` is monotonic. `from` and `until` are the validity on the wall clock. */
+  #current: { readonly fetchedAt: number; readonly from: number; readonly until: number } | undefined
   #fetching: { readonly address: string; readonly done: Promise<void> } | undefined
 
-  /**
-   * @param fetch requests a certificate from the server at an address
-   * @param now monotonic milliseconds
-   */
-  constructor(fetch: (address: string) => Promise<IssuedCertificate>, now: () => number) {
+  /** @param fetch requests a certificate from the server at an address */
+  constructor(fetch: (address: string) => Promise<IssuedCertificate>, clock: Clock) {
     this.#fetch = fetch
-    this.#now = now
+    this.#clock = clock
   }
 
   prepare(address: string): Promise<void> | undefined {
-    if (this.#options.cert !== undefined && this.#now() < this.#renewAt) return undefined
+    if (!this.#needsRenewal()) return undefined
     this.#fetching ??= {
       address,
       done: this.#renew(address).finally(() => {
@@ -67,7 +69,7 @@ export class AutoEncryptIdentity implements KeyIdentity {
   }
 
   readonly keysChanged = (): void => {
-    this.#renewAt = Math.min(this.#renewAt, this.#now() + renewAfter.change)
+    this.#renewAt = Math.min(this.#renewAt, this.#clock.monotonic() + renewAfter.change)
   }
 
   options(): HandshakeOptions {
@@ -88,6 +90,14 @@ export class AutoEncryptIdentity implements KeyIdentity {
     )
   }
 
+  #needsRenewal(): boolean {
+    if (this.#current === undefined) return true
+    const { fetchedAt, from, until } = this.#current
+    const now = this.#clock.now()
+    const isValid = now >= from && now < until
+    return this.#clock.monotonic() >= (isValid ? this.#renewAt : fetchedAt + renewAfter.invalid)
+  }
+
   async #renew(address: string): Promise<void> {
     try {
       const { cert, key, servers, members } = await this.#fetch(address)
@@ -97,7 +107,10 @@ export class AutoEncryptIdentity implements KeyIdentity {
         { kind: 'server', publicKey: new X509Certificate(servers).publicKey },
         { kind: 'client', publicKey: new X509Certificate(members).publicKey },
       ]
-      this.#renewAt = this.#now() + renewAfter.usual
+      const { validFrom, validTo } = new X509Certificate(cert)
+      const fetchedAt = this.#clock.monotonic()
+      this.#current = { fetchedAt, from: Date.parse(validFrom), until: Date.parse(validTo) }
+      this.#renewAt = fetchedAt + renewAfter.usual
     } catch (error) {
       // The current certificate is still valid, and another server may issue the next one.
       if (this.#options.cert !== undefined) return

@@ -28,12 +28,17 @@ export class CertificateReloader {
   #settings: CertificateSettings
   /** The files' fingerprint at the last read. */
   #fingerprint: string
+  /** When the files were last read, on the wall clock. */
+  #readAt: number
+  readonly #now: () => number
   #options: HandshakeOptions
   #cached: { readonly context: SecureContext; readonly trustedCas: readonly string[] } | undefined
   #error: MusterError | undefined
 
   /** @throws MusterError with a code from {@link tlsFileErrorCodes} if the files are invalid initially */
-  constructor(settings: CertificateSettings) {
+  constructor(settings: CertificateSettings, now = (): number => Date.now()) {
+    this.#now = now
+    this.#readAt = now()
     this.#settings = settings
     this.#fingerprint = filesFingerprint(settings)
     this.#options = optionsOf(settings)
@@ -79,7 +84,9 @@ export class CertificateReloader {
 
   /** Rereads the files if they changed. Returns their current error, if any. */
   reloadIfChanged(): MusterError | undefined {
-    return filesFingerprint(this.#settings) === this.#fingerprint ? this.#error : this.#read(this.#settings)
+    // An intermediate CA that seemed to have expired at the last read is not trusted, so a corrected clock counts too.
+    const isCurrent = filesFingerprint(this.#settings) === this.#fingerprint && this.#now() >= this.#readAt
+    return isCurrent ? this.#error : this.#read(this.#settings)
   }
 
   /** Applies new settings and reads their files. On failure, keeps the previous certificates and returns the error. */
@@ -100,6 +107,7 @@ export class CertificateReloader {
     }
     this.#settings = settings
     this.#fingerprint = seen
+    this.#readAt = this.#now()
     return this.#error
   }
 }

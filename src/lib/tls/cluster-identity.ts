@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import { MusterError } from '../errors.js'
 import { printable } from '../text/printable.js'
 import { tlsVersions } from '../net/certificates/tls-settings.js'
-import { createAgentCertificate, type AgentCertificate, type AgentNames } from './agent-certificate.js'
+import { createAgentCertificate, needsRenewal, type AgentCertificate, type AgentNames } from './agent-certificate.js'
 import type { EncryptionKey } from './encryption-key.js'
 import type { HandshakeOptions } from './certificate-reloader.js'
 import type { Keyring, KeyringKeys } from './keyring.js'
@@ -78,7 +78,7 @@ export class ClusterIdentity {
    * {@link peerOf} before reading or writing.
    */
   options(trusted: Trusted): HandshakeOptions {
-    if (this.#certificate === undefined || this.#deps.now() >= this.#certificate.renewAt) this.#renew()
+    if (this.#certificate === undefined || needsRenewal(this.#certificate, this.#deps.now())) this.#renew()
     const known = this.#options.get(trusted)
     if (known !== undefined) return known
     const { cert, key } = this.#certificate ?? {}

@@ -12,6 +12,8 @@ export const expiryWarning = { certificateDays: 14, caDays: 30, lifetimeShare: 0
 const shortLifetimeDays = 7
 /** A larger bundle is a system's, which often holds expired CAs that nobody uses. */
 const maxOwnCas = 10
+/** A new certificate may come from a machine whose clock is this many milliseconds ahead. */
+const clockToleranceMs = 60_000
 
 /** PEM texts, which may each hold several certificates. */
 export interface Certificates {
@@ -20,8 +22,8 @@ export interface Certificates {
 }
 
 /**
- * Returns a function that lists the certificates and CAs that have expired or expire soon at a time in Unix
- * milliseconds. The certificates are parsed once.
+ * Returns a function that lists the certificates and CAs that are not valid yet, have expired or expire soon at a time
+ * in Unix milliseconds. The certificates are parsed once.
  */
 export function expiriesOf(
   { ca = [], cert = '' }: Certificates,
@@ -42,9 +44,19 @@ export function expiriesOf(
     const days = rest.isCa ? caDays : until - from > shortLifetimeDays * dayMs ? certificateDays : 0
     const name = rest.isCa ? `the CA "${one.subject.replaceAll('\n', ', ')}"` : 'the certificate'
     const noticeMs = Math.max(days * dayMs, rest.isCa ? 0 : (until - from) * lifetimeShare)
-    return { ...rest, name, until, warnsAt: until - noticeMs }
+    return { ...rest, name, from, until, warnsAt: until - noticeMs }
   })
-  return now =>
+  const notYetValid = (now: number): readonly Problem[] =>
+    watched
+      .filter(({ from, isNeeded }) => isNeeded && from > now + clockToleranceMs)
+      .map(({ subject, name, from }) => ({
+        code: 'certificate-not-yet-valid',
+        subject,
+        cause: `${name} in ${subject} is not valid before ${new Date(from).toISOString()}`,
+        remedy:
+          'check the clock of this machine; if it is right, create the certificate again where the clock is right too',
+      }))
+  const expiring = (now: number): readonly Problem[] =>
     watched
       .filter(({ warnsAt }) => now > warnsAt)
       .map(({ subject, name, until, isCa, isNeeded }) => ({
@@ -55,6 +67,7 @@ export function expiriesOf(
           ? 'add a new CA on all agents, replace the certificates that the old CA signed, and then remove the old CA'
           : 'replace the file with a renewed certificate',
       }))
+  return now => [...notYetValid(now), ...expiring(now)]
 }
 
 const parse = (pem: string): readonly X509Certificate[] =>

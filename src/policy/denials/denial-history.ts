@@ -35,17 +35,19 @@ export class DenialHistory {
     const permissions = this.#byAccessor.get(accessor) ?? new Map<string, DenialRecord>()
     const key = JSON.stringify([permission.resource, permission.access, permission.isPrefix, permission.name])
     const known = permissions.get(key)
-    const sum = { permission, count: count + (known?.count ?? 0), last: Math.max(last, known?.last ?? 0) }
+    const knownLast = Math.min(known?.last ?? 0, this.#now())
+    const sum = { permission, count: count + (known?.count ?? 0), last: Math.max(last, knownLast) }
     setAsNewest(permissions, key, sum, maxDenialsPerToken)
     setAsNewest(this.#byAccessor, accessor, permissions, maxTokens)
   }
 
   /** Returns the denials of the last hour, least recently updated first. */
   recent(): DenialsByAccessor {
-    const since = this.#now() - retentionMs
+    const now = this.#now()
     const recent = new Map<string, readonly DenialRecord[]>()
     for (const [accessor, permissions] of this.#byAccessor) {
-      for (const [key, { last }] of permissions) if (last < since) permissions.delete(key)
+      // A denial is in the future if the clock was set back.
+      for (const [key, { last }] of permissions) if (Math.abs(now - last) > retentionMs) permissions.delete(key)
       if (permissions.size === 0) this.#byAccessor.delete(accessor)
       else recent.set(accessor, [...permissions.values()])
     }

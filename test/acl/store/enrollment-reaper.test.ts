@@ -61,6 +61,14 @@ void t.test(
   },
 )
 
+void t.test('an enrollment from a clock that was ahead does not count as recent', async t => {
+  const { catalog, clock, ephemeral } = await open(t)
+  const restored = newMachine('n1')
+  await tryEnroll(catalog, restored, ephemeral, { now: clock.now() + hours(24) })
+  await pass(clock, minutes(13))
+  t.ok(hasTokens(catalog, restored))
+})
+
 void t.test('an ephemeral machine also loses the tokens that have replaced those of its enrollment', async t => {
   const { catalog, clock, ephemeral } = await open(t)
   await tryEnroll(catalog, newMachine('n1'), ephemeral, { now: clock.now() })

@@ -101,7 +101,7 @@ void t.test('a certificate or CA is listed as an agent problem when it is about 
     [after(4, 5), []],
     [after(4.6, 5), ['certificate-expiring cert']],
     [after(6, 5), ['certificate-expired cert']],
-    [after(-21, 365, [own.ca]), []],
+    [after(-21, 365, [own.ca]), ['certificate-not-yet-valid cert', 'certificate-not-yet-valid ca']],
     [after(1, 365, [own.ca]), ['certificate-expiring ca']],
     [after(11, 365, [other.ca + own.ca]), ['certificate-expiring ca', 'certificate-expired ca']],
     [after(11, 365, [other.ca.repeat(11) + own.ca]), ['certificate-expired ca']],

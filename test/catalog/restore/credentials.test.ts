@@ -288,3 +288,15 @@ void t.test('a rebuilt server ends the tokens of the lost machine with its name,
   t.notMatch((await rebuilt.restore(await lost.save())).join(), 'is now named')
   t.strictSame([hasTokens(rebuilt.catalog, machine), rebuilt.catalog.tokens.get(accessor)?.policies], [false, [saved]])
 })
+
+void t.test('a rebuilt server retains the removal of a machine that enrolled while a clock was ahead', async t => {
+  const lost = await openCluster(t)
+  const rebuilt = await openCluster(t)
+  await addMember(lost.catalog, newMachine('awaited'))
+  await lost.enroll(old, now + 86_400_000)
+  const beforeRemoval = await lost.save()
+  await lost.remove(old)
+  await rebuilt.restore(await lost.save())
+  await rebuilt.restore(beforeRemoval)
+  t.notOk(hasTokens(rebuilt.catalog, old))
+})

@@ -149,3 +149,19 @@ void t.test('the log file gets the same lines as the console stream, without col
   t.equal(readFileSync(join(folder, readdirSync(folder)[0] ?? ''), 'utf8'), '1970-01-12T13:46:40.000Z [INFO]  hello\n')
   t.equal(written.length, 1)
 })
+
+void t.test('rotation deletes the oldest file, also after a restart with a clock that was set back', t => {
+  const folder = temporaryDirectory(t)
+  const { clock, make, files } = setup(folder, { rotateBytes: 1, rotateMaxFiles: 1 })
+  for (const lines of [['a'], ['b', 'c']]) {
+    const file = make()
+    for (const line of lines) file.write(line)
+    file.close()
+    clock.jump(-86_400_000)
+  }
+  t.strictSame(
+    files().map(name => readFileSync(join(folder, name), 'utf8')),
+    ['b', 'c'],
+  )
+  t.end()
+})

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import t from 'tap'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import { errorCode } from '../../../src/lib/errors.js'
 import { AutoEncryptIdentity } from '../../../src/lib/tls/auto-encrypt-identity.js'
 import type { TlsPeer, Trusted } from '../../../src/lib/tls/cluster-identity.js'
@@ -56,10 +57,7 @@ const fileIdentity = (...flags: readonly Flag[]): CertificateFileIdentity =>
 void t.test('with a key, a peer needs a valid certificate that one of its CAs has signed directly', async t => {
   const byKey = testIdentity()
   const issued = { ...ca.sign('c1'), servers: key.servers.certificate, members: key.members.certificate }
-  const byServer = new AutoEncryptIdentity(
-    () => Promise.resolve(issued),
-    () => 0,
-  )
+  const byServer = new AutoEncryptIdentity(() => Promise.resolve(issued), systemClock)
   await byServer.prepare('s1')
   for (const identity of [byKey, byServer]) {
     const verify = (name: Presented, authorized = true) => {

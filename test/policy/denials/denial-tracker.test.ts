@@ -30,3 +30,15 @@ t.test('ACL denials are counted and retained for an hour, up to the newest 200 p
   clock.now = 3_601_001
   t.strictSame([...tracker.recent()], [])
 })
+
+t.test('denials from a clock that was ahead neither stay nor lend their time to later ones', async t => {
+  const clock = { now: 86_400_000 }
+  const tracker = new DenialTracker(
+    () => clock.now,
+    () => undefined,
+  )
+  for (const name of ['x', 'y']) tracker.addWithoutLogging('a1', readPermission(name))
+  clock.now = 0
+  tracker.addWithoutLogging('a1', readPermission('x'))
+  t.strictSame(tracker.recent().get('a1'), [{ permission: readPermission('x'), count: 2, last: 0 }])
+})

@@ -72,7 +72,12 @@ export const revokeMachine =
     drafted(draft => {
       const { node } = machine
       const existing = state.enrollments.get(node)
-      const removeTime = state.joinTokens.all().reduce((time, { createTime }) => Math.max(time, createTime), now)
+      // The removal must count as later than the join tokens and the enrollment, even if a clock was ahead for those.
+      const ownTokens = (existing?.tokens ?? []).flatMap(accessor => state.tokens.get(accessor) ?? [])
+      const removeTime = [...state.joinTokens.all(), ...ownTokens].reduce(
+        (time, { createTime }) => Math.max(time, createTime),
+        now,
+      )
       const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
       if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
       // If a member has the enrolled ID under another name, only its previous name is being removed.

@@ -30,15 +30,27 @@ export class ReloadReports {
   readonly #recent: RecentReloads
   readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
   readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
+  /** Monotonic, so that a clock that is set back does not silence the alert on the age of errors. */
+  readonly #errors = new FirstSeenTracker(diagnosticIdentity)
+  #errorTimes: readonly number[] = []
+  readonly #clock: Clock
   #last: ReloadReport
 
   constructor(initial: AppliedLoad, { clock, log, metrics }: ReloadReportsDependencies) {
+    this.#clock = clock
     this.#log = new ReloadLog(log, metrics, clock)
     this.#fileLog = new FileLog(log, clock)
     this.#recent = new RecentReloads(clock)
     this.#last = this.#reportOf(1, initial)
     this.#recent.add(this.#last)
-    measureBrokenFiles(metrics, clock, () => this.#last)
+    metrics.gauge(
+      'reload.broken_files',
+      'Configuration files that contain an error',
+      () => invalidPaths(this.#last).size,
+    )
+    metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () =>
+      Math.max(0, ...this.#errorTimes.map(since => (clock.monotonic() - since) / 1000)),
+    )
   }
 
   get last(): ReloadReport {
@@ -74,13 +86,14 @@ export class ReloadReports {
 
   #reportOf(number: number, { cause, at, took, load, changes, update, otherDiagnostics }: AppliedLoad): ReloadReport {
     const diagnostics = [...load.diagnostics, ...maskExpanded(otherDiagnostics, load.secrets)]
-    const failed = diagnostics.some(({ severity }) => severity === 'error')
+    const errors = diagnostics.filter(({ severity }) => severity === 'error')
+    this.#errorTimes = this.#errors.track(errors, this.#clock.monotonic()).flatMap(({ since }) => since ?? [])
     return {
       number,
       cause,
       at,
       took,
-      outcome: load.settingsRejected ? 'refused' : failed ? 'partly' : 'applied',
+      outcome: load.settingsRejected ? 'refused' : errors.length > 0 ? 'partly' : 'applied',
       changes,
       settings: update.live,
       needsRestart: this.#restarts.track(update.needsRestart, at),
@@ -100,13 +113,3 @@ const totalsOf = ({ files }: ReloadReport): LoadTotals => ({
 
 const invalidPaths = ({ diagnostics }: ReloadReport): ReadonlySet<string> =>
   new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
-
-/** Registers gauges for the number of config files with errors and the age of the oldest error. */
-function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {
-  const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
-  metrics.gauge('reload.broken_files', 'Configuration files that contain an error', () => invalidPaths(last()).size)
-  metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () => {
-    const now = clock.now()
-    return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
-  })
-}

@@ -12,8 +12,11 @@ export async function createOwnTokens(admin: ApiClient, secrets: InitTokens): Pr
   const { node, datacenter } = await agentIdentity(admin)
   const since = Date.parse((await admin.get<ApiToken>('/v1/acl/token/self')).CreateTime)
   const existing = await admin.get<readonly ApiToken[]>('/v1/acl/tokens')
-  // Older tokens are from a snapshot or an earlier set-up, and have other secrets.
-  const current = existing.filter(({ CreateTime }) => Date.parse(CreateTime) >= since)
+  // Older tokens are from a snapshot or an earlier set-up, and have other secrets. If the clock has been
+  // set back since the set-up, a token that has replaced one of ours seems older too, so all tokens count.
+  // eslint-disable-next-line no-restricted-syntax -- The agent runs on this machine, and this detects such a jump.
+  const wasSetBack = since > Date.now()
+  const current = existing.filter(({ CreateTime }) => wasSetBack || Date.parse(CreateTime) >= since)
   // The DNS token is last in the list, and the most urgent.
   for (const { kind, description, links } of (await prepareAgentTokens(admin, node, datacenter)).toReversed()) {
     // If the token has been replaced since, the secret in the file must stay invalid.

@@ -62,6 +62,22 @@ t.test('a config error retains the time of its first occurrence across reloads',
     t.equal(since, origin?.file.endsWith('web.json') === true ? first : later.at)
 })
 
+t.test('the age of a config error grows although the clock is set back', async t => {
+  const at = agentDirs(t, { 'web.json': web })
+  const offsets = { wall: 0, monotonic: 0 }
+  const clock = {
+    ...systemClock,
+    now: () => systemClock.now() + offsets.wall,
+    monotonic: () => systemClock.monotonic() + offsets.monotonic,
+  }
+  const { agent, metrics } = await startNode(t, at, { clock })
+  at.write('web.json', '{"service": {"nmae": "web"}}')
+  await agent.reload('api')
+  offsets.wall = -86_400_000
+  offsets.monotonic = hours(1)
+  t.ok((metrics.now('reload.oldest_error_seconds') ?? 0) >= 3600)
+})
+
 t.test('a reload applies only the added, changed and removed services and checks', async t => {
   const at = agentDirs(t, {
     'web.json': web,
