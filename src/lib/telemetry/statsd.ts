@@ -30,13 +30,19 @@ export interface StatsdTarget extends HostPort {
 /** Fits in one packet on a typical network. */
 const maxPacketBytes = 1432
 
+/** The protocol cannot quote, so its separators and line breaks become `_`. */
+const escapeName = (text: string): string => text.replaceAll(/[:|@#,\p{Cc}]/gu, '_')
+
+/** For a whole tag from the settings, whose colon separates its name from its value. */
+const escapeTag = (tag: string): string => tag.replaceAll(/[|,\p{Cc}]/gu, '_')
+
 /** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
 function statsdLines(metrics: IntervalMetrics, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
   const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
     const pairs = Object.entries(labels)
-    if (dialect === 'statsd') return `${[name, ...pairs.map(([, label]) => label)].join('.')}:${value}`
-    const all = [...pairs.map(([label, text]) => `${label}:${text}`), ...tags]
-    return `${name}:${value}${all.length === 0 ? '' : `|#${all.join(',')}`}`
+    if (dialect === 'statsd') return `${escapeName([name, ...pairs.map(([, label]) => label)].join('.'))}:${value}`
+    const all = [...pairs.map(([label, text]) => `${label}:${escapeName(text)}`), ...tags.map(escapeTag)]
+    return `${escapeName(name)}:${value}${all.length === 0 ? '' : `|#${all.join(',')}`}`
   }
   const ofHost = (name: string): string =>
     dialect === 'dogstatsd' || hostname === ''

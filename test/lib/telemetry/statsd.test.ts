@@ -14,18 +14,20 @@ for (const [dialect, expected] of [
       'consul.web-1_example.left:0|g',
       'consul.web-1_example.left:-3|g',
       'consul.web-1_example.members.alive:2|g',
+      'consul.web-1_example.members.v1_2_c__x_y_z:1|g',
       'consul.dns.answer:250|ms|@0.5',
     ],
   ],
   [
     'dogstatsd',
     [
-      'consul.dns.queries:5|c|#env:test',
-      'consul.size:7|g|#env:test',
-      'consul.left:0|g|#env:test',
-      'consul.left:-3|g|#env:test',
-      'consul.members:2|g|#status:alive,env:test',
-      'consul.dns.answer:250|ms|@0.5|#env:test',
+      'consul.dns.queries:5|c|#env:a:b_c',
+      'consul.size:7|g|#env:a:b_c',
+      'consul.left:0|g|#env:a:b_c',
+      'consul.left:-3|g|#env:a:b_c',
+      'consul.members:2|g|#status:alive,env:a:b_c',
+      'consul.members:1|g|#status:v1_2_c__x_y_z,env:a:b_c',
+      'consul.dns.answer:250|ms|@0.5|#env:a:b_c',
     ],
   ],
 ] as const)
@@ -35,7 +37,7 @@ for (const [dialect, expected] of [
     await once(server, 'listening')
     const clock = new FakeClock()
     const sink = new StatsdSink(
-      { host: '127.0.0.1', port: server.address().port, dialect, tags: ['env:test'], hostname: 'web-1.example' },
+      { host: '127.0.0.1', port: server.address().port, dialect, tags: ['env:a:b|c'], hostname: 'web-1.example' },
       error => t.fail(error.message),
     )
     const metrics = createMetrics({
@@ -54,7 +56,7 @@ for (const [dialect, expected] of [
     metrics.counter('dns.queries', 'q').add(5)
     metrics.gauge('size', 's').set(7)
     metrics.gauge('left', 'l').set(-3)
-    metrics.gauges('members', 'm', { label: 'status', read: () => ({ alive: 2 }) })
+    metrics.gauges('members', 'm', { label: 'status', read: () => ({ 'alive': 2, 'v1:2|c|#x,y\nz': 1 }) })
     const took = metrics.distribution('dns.answer_seconds', 's')
     took.observe(0.125)
     took.observe(0.375)
