@@ -243,6 +243,91 @@ tests:
         exp_samples:
           - labels: '{alertname="MusterServiceDown", alertstate="firing", job="muster", service_name="db", severity="critical"}'
             value: 59
+  # Server b is cut off. Its old numbers neither hide db, nor raise alerts for web and for agents that have returned.
+  - interval: 1m
+    input_series:
+      - { series: 'consul_cluster_has_leader{job="muster", instance="a"}', values: '1x60' }
+      - { series: 'consul_cluster_has_leader{job="muster", instance="b"}', values: '0x60' }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
+          values: '0x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", service_name="db"}',
+          values: '1x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="web"}',
+          values: '1x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", service_name="web"}',
+          values: '0x60',
+        }
+      - { series: 'consul_cluster_members{job="muster", instance="b", status="failed"}', values: '1x60' }
+      - { series: 'consul_cluster_silent_members{job="muster", instance="b"}', values: '1x60' }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing", alertname!="MusterNoLeader"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="MusterServiceDown", job="muster", service_name="db"}', value: 1 }
+  # The datacenter of the second job has lost its quorum and an agent. The loss of quorum ends no alert.
+  - interval: 1m
+    input_series:
+      - { series: 'consul_cluster_has_leader{job="muster", instance="a"}', values: '1x60' }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
+          values: '1x60',
+        }
+      - { series: 'consul_cluster_has_leader{job="muster-dc2", instance="c"}', values: '1x9 0x50' }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster-dc2", instance="c", service_name="db"}',
+          values: '0x60',
+        }
+      - { series: 'up{job="muster-dc2", instance="d"}', values: '0x60' }
+      - { series: 'up{job="other", instance="e"}', values: '0x60' }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing", alertname!="MusterNoLeader"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="MusterServiceDown", job="muster-dc2", service_name="db"}', value: 1 }
+          - { labels: '{alertname="MusterAgentDown", job="muster-dc2", instance="d"}', value: 1 }
+  # One job scrapes two datacenters, and db is healthy in only one of them.
+  - interval: 1m
+    input_series:
+      - { series: 'consul_cluster_has_leader{job="muster", instance="a"}', values: '1x60' }
+      - { series: 'consul_cluster_has_leader{job="muster", instance="b"}', values: '1x60' }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
+          values: '1x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", service_name="db"}',
+          values: '0x60',
+        }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing", alertname!="MusterNoLeader"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="MusterServiceDown", job="muster", service_name="db"}', value: 1 }
+  # With the label "datacenter", the alert names the datacenter, and each one may run its own revision.
+  - interval: 1m
+    input_series:
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", datacenter="dc1", service_name="db"}',
+          values: '1x90',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", datacenter="dc2", service_name="db"}',
+          values: '0x90',
+        }
+      - { series: 'consul_config_revision{job="muster", instance="a", datacenter="dc1", revision="x"}', values: '1x90' }
+      - { series: 'consul_config_revision{job="muster", instance="b", datacenter="dc2", revision="y"}', values: '1x90' }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing", alertname!="MusterNoLeader"})
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="MusterServiceDown", job="muster", datacenter="dc2", service_name="db"}', value: 1 }
   # A healthy agent triggers no alerts.
   - interval: 1m
     input_series:

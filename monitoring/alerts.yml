@@ -1,9 +1,13 @@
 # Prometheus alerting rules. docs/troubleshooting.md explains each alert and how to respond.
+# The name of each job must start with "muster". The label "datacenter" is optional.
 groups:
   - name: muster
     rules:
+      # An agent without a leader has old numbers. They count only while its whole datacenter has nothing newer.
+      - record: muster:cut_off
+        expr: consul_cluster_has_leader == 0 and on (job, datacenter) consul_cluster_has_leader == 1
       - alert: MusterAgentDown
-        expr: up{job="muster"} == 0
+        expr: up{job=~"muster.*"} == 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -31,14 +35,15 @@ groups:
           summary: 'the etcd of {{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
           runbook: docs/troubleshooting.md#musteretcdnearquota
       - alert: MusterMembersFailed
-        expr: max by (job) (consul_cluster_members{status="failed"}) > 0
+        # prettier-ignore
+        expr: max by (job, datacenter) (consul_cluster_members{status="failed"} unless on (job, instance) muster:cut_off) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} agents have failed and not recovered'
           runbook: docs/troubleshooting.md#mustermembersfailed
       - alert: MusterMembersSilent
-        expr: max by (job) (consul_cluster_silent_members) > 0
+        expr: max by (job, datacenter) (consul_cluster_silent_members unless on (job, instance) muster:cut_off) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -94,28 +99,32 @@ groups:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its DNS queries'
           runbook: docs/troubleshooting.md#musterdnsfailing
       - alert: MusterProblem
-        expr: sum by (job, instance, code) (consul_problems{code!~"config-warning|config-overridden|advisory-failing"}) > 0
+        # prettier-ignore
+        expr: sum by (job, datacenter, instance, code) (consul_problems{code!~"config-warning|config-overridden|advisory-failing"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports the problem {{ $labels.code }}; run "muster doctor" there'
           runbook: docs/troubleshooting.md#musterproblem
       - alert: MusterAdvisoryCheckFailing
-        expr: sum by (job, instance, node, check) (consul_health_advisory_status{status=~"warning|critical"}) > 0
+        # prettier-ignore
+        expr: sum by (job, datacenter, instance, node, check) (consul_health_advisory_status{status=~"warning|critical"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'the advisory check {{ $labels.check }} of {{ $labels.node }} fails'
           runbook: docs/troubleshooting.md#musteradvisorycheckfailing
       - alert: MusterRevisionsDiffer
-        expr: count by (job) (count by (job, revision) (consul_config_revision)) > 1
+        expr: count by (job, datacenter) (count by (job, datacenter, revision) (consul_config_revision)) > 1
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: 'the agents run {{ $value }} different revisions; "muster status" lists them'
           runbook: docs/troubleshooting.md#musterrevisionsdiffer
       - alert: MusterServiceDown
-        expr: max by (job, service_name) (consul_catalog_service_healthy_instances) == 0
+        # With "min", a healthy service in another datacenter of the same job hides nothing.
+        # prettier-ignore
+        expr: min by (job, datacenter, service_name) (consul_catalog_service_healthy_instances unless on (job, instance) muster:cut_off) == 0
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -27,7 +27,8 @@ const sections = {
 }
 
 const onServers = 'Only on servers.'
-const sameOnServers = 'Only on servers, which all report the same values, so use `max by (status)`.'
+const sameOnServers =
+  'Only on servers. Those that have a leader report the same values, so use `max by (status)` over them.'
 const withOwnEtcd = 'Only on servers that run etcd.'
 const asExporter = "Name and labels are those of Prometheus' Consul exporter."
 const whileExporting = 'Only on the leader, with `mirror.export`.'
