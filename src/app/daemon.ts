@@ -9,6 +9,7 @@ import type { HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { reloadSystemCas } from '../lib/tls/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
+import { openTokenAudit } from './acl/open-token-audit.js'
 import { retainName } from './acl/retain-name.js'
 import { maskOwnKeys } from './mask-own-keys.js'
 import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
@@ -263,10 +264,12 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   )
   const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
   problems.add(() => watches.problems())
+  const tokenAudit = openTokenAudit(deps, role, agent)
   const gate = new GateRunner({
     agent,
     role,
     templates,
+    tokenAudit,
     observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
     problems,
     persistence,
@@ -336,6 +339,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   closers.add('watches', () => watches.close())
   if (remoteExec !== undefined) closers.add('jobs of other agents', () => remoteExec.close())
   watches.start()
+  tokenAudit?.start()
   closers.add('templates', () => templates.close())
   templates.start()
   closers.add('last results of checks', () => {

@@ -21,6 +21,13 @@ export { KnownAddresses } from './client/known-addresses.js'
 export { ServerPool } from './client/server-pool.js'
 export { serversFile } from './client/servers-file.js'
 export { registerSyncHandlers, remoteSyncTarget } from './client/sync.js'
+export {
+  lookUpAtServer,
+  lookUpLocally,
+  maxTokensPerLookup,
+  registerUnknownTokensHandler,
+  type AreTokensUnknown,
+} from './client/unknown-tokens.js'
 export { registerTokenHandler, RemoteTokenResolver } from './client/token-resolver.js'
 export { upstreamRoute } from './client/upstreams.js'
 export { openFormation } from './bootstrap/open-formation.js'
@@ -79,3 +86,4 @@ export { DecisionVerifier } from './decisions/verifier.js'
 export { awaitedTask } from './membership/awaited-task.js'
 export { HashMonitor } from './hashes/hash-monitor.js'
 export type { HashDifference } from './hashes/compare-hashes.js'
+export { shortestTimings } from './timings.js'

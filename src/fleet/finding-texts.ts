@@ -19,7 +19,7 @@ function subjectOf({ kind, id, service, node }: Finding, authorizer: AclAuthoriz
     && (node === '' || authorizer.allows('node', 'read', node))
   if (id === '' || !mayRead) return 'a check'
   if (kind === 'watch') return `the handler of the watch at ${id}`
-  if (kind === 'template') return `a query of another datacenter in the template at ${id}`
+  if (kind === 'template') return `a query in the template at ${id}`
   if (kind === 'tag') return `the check of the tag ${JSON.stringify(id)} of service ${JSON.stringify(service)}`
   return `check ${JSON.stringify(id)}`
 }

@@ -5,7 +5,7 @@ export type { FleetFacts } from './facts.js'
 export * as gate from './gate/index.js'
 export { fleetStatus } from './status.js'
 export { ProblemSummarizer } from './summarizer.js'
-export { affectsFiles, mayBeEarlierFailure } from './problem-texts.js'
+export { affectsFiles, earlierToken, mayBeEarlierFailure } from './problem-texts.js'
 export type { StatusQuery } from './selection.js'
 export {
   readRevisions,

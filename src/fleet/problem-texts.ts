@@ -70,6 +70,7 @@ const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, 
   'declared-host-name': 'a host name in % is not resolved',
   'acl-not-enforced': '% enforces no ACLs, although other servers do',
   'acl-previous-token': 'a previous management token is still valid',
+  'acl-token-unknown': 'the servers do not know the token of %',
   'acl-tokens-revived': 'a restore has made deleted % valid again',
   'acl-tokens-postdated': 'some % were created while a clock was ahead, and outlast their TTL',
   'acl-unbound-tokens': 'some agent tokens are not bound to their node',
@@ -112,12 +113,15 @@ const unappliedKinds = new Set<string | undefined>(['emptied-file', 'file-held',
 export const affectsFiles = (code: string, kind: string | undefined): boolean =>
   Object.hasOwn(fileTexts, code) || unappliedKinds.has(kind)
 
+/** The kind of a problem with a token that the servers do not know, unless a deployment has introduced that token. */
+export const earlierToken = 'earlier-token'
+
 /**
- * Whether a problem of the files may have a cause outside them. The agent's gate then says whether a deployment is to
+ * Whether a problem may have a cause outside the files. The agent's gate then says whether a deployment is to
  * blame. Agents before 0.8.0 report these problems without a kind.
  */
 export const mayBeEarlierFailure = (kind: string | undefined): boolean =>
-  kind === 'critical-service' || kind === 'other-datacenter'
+  kind === 'critical-service' || kind === 'other-datacenter' || kind === earlierToken
 
 export function problemText(code: string, subject: string, kind = ''): string {
   const ofFile = wholeFileTexts.get(kind)

@@ -64,6 +64,7 @@ export const problemSeverities = {
   'acl-unapplied': 'warning',
   'acl-not-enforced': 'error',
   'acl-previous-token': 'warning',
+  'acl-token-unknown': 'error',
   'acl-tokens-revived': 'warning',
   'acl-tokens-postdated': 'warning',
   'acl-unbound-tokens': 'warning',

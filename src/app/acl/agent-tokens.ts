@@ -90,6 +90,11 @@ export class AgentTokens {
     return this.#get('agentRecovery')
   }
 
+  /** Returns a token without the fallback to the default token, and whether it was set through the API. */
+  own(kind: AgentToken): { readonly secret: string; readonly isOverride: boolean } {
+    return { secret: this.#get(kind), isOverride: this.#overrides.has(kind) }
+  }
+
   #warnAboutOverrides(): void {
     for (const [kind, secret] of this.#overrides)
       if (this.#configured[kind] !== '' && this.#configured[kind] !== secret)

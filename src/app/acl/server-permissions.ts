@@ -1,6 +1,6 @@
-import { aclNotFound, type Catalog } from '../../catalog/index.js'
+import { aclNotFound, isLive, type Catalog } from '../../catalog/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'
-import { RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../../cluster/index.js'
+import { lookUpLocally, RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../../cluster/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { evictOldest } from '../../lib/data/evict-oldest.js'
@@ -30,9 +30,12 @@ const primaryTokenResolver = (
         throw new MusterError(denialCode(response.body), response.body.trim(), { status: 403 })
       const description: unknown = response?.status === 200 ? JSON.parse(response.body) : undefined
       if (isObject(description)) return { ...description, defaultPolicy }
-      throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
+      throw primaryUnreachable(source)
     }),
 })
+
+const primaryUnreachable = (source: string): MusterError =>
+  new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
 
 const denialCode = (text: string): string => (text.includes('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
 
@@ -113,6 +116,37 @@ export class ServerPermissions implements RpcTokenResolver {
       return isUnknown(error)
     }
   }
+
+  /** Unlike {@link isInvalid}, waits until the leader or the primary datacenter confirms that a token is gone. */
+  readonly areUnknown = lookUpLocally(async secret => {
+    const { catalog, clock } = this.#deps
+    // Most tokens are valid, and their rules need not be compiled to find that out.
+    const token = this.#resolvesInPrimary(secret) ? undefined : catalog.tokens.withSecret(secret)
+    if (token !== undefined && isLive(catalog, token, clock.now())) return false
+    try {
+      if ((await this.of(secret)).unresolved !== true) return false
+    } catch (error) {
+      if (errorCode(error)?.startsWith('ACL_') === true) return true
+      throw error
+    }
+    throw primaryUnreachable(this.#deps.settings.primaryDatacenter)
+  })
+
+  /** For the replication token, which may be local to the primary datacenter. */
+  readonly areUnknownInPrimary = lookUpLocally(secret =>
+    withTimeout(undefined, responseTimeoutMs, async signal => {
+      const { settings, wan } = this.#deps
+      const request = {
+        method: 'GET',
+        target: '/v1/acl/token/self',
+        headers: [tokenHeader, tokenForHeader(secret)],
+      } as const
+      const response = await wan.route(settings.primaryDatacenter)?.request(request, signal)
+      if (response?.status === 200) return false
+      if (response?.status === 403) return denialCode(response.body) === 'ACL_NOT_FOUND'
+      throw primaryUnreachable(settings.primaryDatacenter)
+    }),
+  )
 
   /**
    * Returns the data that defines a token's permissions, for agents that enforce them locally.

@@ -4,6 +4,7 @@ import { gate, type DeploymentReport } from '../../fleet/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MachineRunner } from '../../lib/async/machine-runner.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
+import type { TokenAudit } from '../acl/token-audit.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { AgentRole } from '../roles/role.js'
 import type { CheckObserver } from './check-observer.js'
@@ -18,6 +19,7 @@ export interface GateRunnerDeps {
   readonly agent: Agent
   readonly role: Pick<AgentRole, 'declarations' | 'externalChecks' | 'reportDeployment'>
   readonly templates: { readonly isPending: boolean; readonly lagMs: number | undefined }
+  readonly tokenAudit?: Pick<TokenAudit, 'update' | 'isPending'> | undefined
   readonly observer: Pick<CheckObserver, 'peek' | 'take' | 'rerun'>
   readonly problems: Pick<ProblemList, 'ofFiles'>
   readonly persistence: Pick<Persistence, 'revisions' | 'suspects' | 'restore'>
@@ -61,12 +63,14 @@ export class GateRunner {
   }
 
   start(): void {
-    const { agent, clock } = this.#deps
+    const { agent, tokenAudit, clock } = this.#deps
     this.#isOpen = true
     agent.onReload((_, scope) => {
       // A new revision is to blame for what the checks do from here on.
       if (scope === 'revision' || scope === 'everything') this.#observe(true)
       this.#onLoad()
+      const { state } = this.#machine
+      tokenAudit?.update({ isDeployment: state.deployment.phase === 'arrived' || gate.isCopying(state) })
     })
     agent.onOverride(() => {
       this.#restartPolling({ type: 'overridden', now: clock.monotonic() })
@@ -136,9 +140,9 @@ export class GateRunner {
   }
 
   #progress(): gate.Progress {
-    const { agent, role, templates, problems } = this.#deps
+    const { agent, role, templates, tokenAudit, problems } = this.#deps
     const busy = {
-      sync: !agent.readiness().ready,
+      sync: !agent.readiness().ready || tokenAudit?.isPending === true,
       removal: agent.lastReload.removalsWait.length > 0,
       declared: role.declarations?.isApplied === false,
       template: templates.isPending,

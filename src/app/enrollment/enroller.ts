@@ -23,7 +23,7 @@ import type { StartConfig } from '../lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { pendingEnrollment, persistEnrollment, persistPending, readEnrollment } from './enrollment-file.js'
 import { newName, renameProblem, returnToEnrollment } from './host-name-change.js'
-import { createTokenCommand, joinAgainHint } from './join-again-hint.js'
+import { createTokenCommand, joinAgainHint, unknownTokensHint } from './join-again-hint.js'
 import { assertAddresses } from './join-arguments.js'
 import { preflight, settingsWith } from './preflight.js'
 
@@ -150,11 +150,12 @@ export class Enroller {
     if (joinTokenFile === '') {
       const reason =
         state === 'done'
-          ? "the servers do not know this agent's tokens: it was removed, or is newer than a restored snapshot"
+          ? "the servers do not know this agent's tokens (acl.tokens.agent): they were replaced or deleted, the machine was removed, or it is newer than a restored snapshot"
           : enrollment?.isCopy === true
             ? `this machine is a clone of ${enrollment.node}, and needs an enrollment of its own`
             : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
-      throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint(settings) })
+      const hint = state === 'done' ? unknownTokensHint(settings) : joinAgainHint(settings)
+      throw new MusterError('ENROLL_NEEDED', reason, { hint })
     }
     const token = readTokenFile(settings)
     // The agent reuses its secrets, so that they still work after the restore of a snapshot with its earlier tokens.

@@ -19,11 +19,15 @@ import type { Clock } from '../../lib/async/clock.js'
  */
 export type ProblemSource = (caller: Caller, scope?: 'files') => readonly Problem[]
 
+/** Like {@link ProblemSource}, but leaves out what `others` report already. Its problems do not affect the files. */
+export type FurtherProblemSource = (caller: Caller, others: readonly Problem[]) => readonly Problem[]
+
 /** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
   /** Set once the agent exists. Its result is sent with the problems. */
   deploymentReport: (() => DeploymentReport) | undefined
   readonly #sources: ProblemSource[] = []
+  readonly #furtherSources: FurtherProblemSource[] = []
   readonly #summarizer = new ProblemSummarizer()
   readonly #secrets: SecretMask
 
@@ -40,6 +44,10 @@ export class ProblemList {
     this.#sources.push(...sources)
   }
 
+  addFurther(source: FurtherProblemSource): void {
+    this.#furtherSources.push(source)
+  }
+
   /** Errors come first. */
   of(caller: Caller): readonly Problem[] {
     const mask = (text: string): string => maskMessage(text, this.#secrets)
@@ -51,7 +59,9 @@ export class ProblemList {
 
   #unmasked(caller: Caller, scope?: 'files'): readonly Problem[] {
     const rank = ({ code }: Problem): number => Number(problemSeverities[code] !== 'error')
-    return this.#sources.flatMap(source => source(caller, scope)).sort((a, b) => rank(a) - rank(b))
+    const found = this.#sources.flatMap(source => source(caller, scope))
+    const further = scope === 'files' ? [] : this.#furtherSources.flatMap(source => source(caller, found))
+    return [...found, ...further].sort((a, b) => rank(a) - rank(b))
   }
 
   /** The summaries for the servers. Undefined if a source fails, which must not stop the heartbeats. */

@@ -5,6 +5,7 @@ import {
   decideRemotely,
   DenialReporter,
   KnownAddresses,
+  lookUpAtServer,
   RemoteTokenResolver,
   remoteSyncTarget,
   rpcLimitOf,
@@ -82,7 +83,10 @@ export async function clientRole(deps: RoleDeps, { persistence, restart }: Clone
     alwaysCurrent: true,
     clusterChange: pool.clusterChange,
     isSingleServer: false,
-    ...(permissions && { callers: permissions }),
+    ...(permissions && {
+      callers: permissions,
+      tokenLookup: { areUnknown: lookUpAtServer(pool), leaseMs: () => pool.timings.leaseMs },
+    }),
     forward: {
       servers: upstreamRoute(rpc.client, pool.selector, clock),
       rpcLimiter,

@@ -22,6 +22,7 @@ import type { ChangeLogs, FleetSource, Forwarding, JoinTokenIssuer } from '../..
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
+import type { TokenLookup } from '../acl/token-audit.js'
 import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { Identities } from '../cluster/identity.js'
@@ -112,6 +113,8 @@ export interface AgentRole {
   readonly permissions?: TokenPermissions
   /** Resolves the caller of a request. Absent if ACLs are disabled. */
   readonly callers?: RpcTokenResolver
+  /** Absent if ACLs are disabled. */
+  readonly tokenLookup?: TokenLookup
   readonly lastContact?: () => number
   /** Only a client agent can move to another cluster while it runs. */
   readonly clusterChange?: ClusterChange

@@ -10,6 +10,7 @@ import {
   registerQueryHandler,
   registerSyncHandlers,
   registerTokenHandler,
+  registerUnknownTokensHandler,
   requiresNodeWrite,
   serveEvents,
   ViewHub,
@@ -51,6 +52,7 @@ export function registerHandlers(
   registerDecisionHandler(server, catalog)
   if (permissions !== undefined) {
     registerTokenHandler(server, secret => permissions.describe(secret))
+    registerUnknownTokensHandler(server, permissions.areUnknown)
     registerDenialHandlers(server, denials, clock)
   }
   serveEvents(server, catalog, clock, node => {

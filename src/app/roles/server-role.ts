@@ -232,7 +232,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     datacenters,
     keyrings: keyringsOf(deps, membership, wan),
     ...(permissions && { permissions }),
-    ...(callers && { callers }),
+    ...(callers && { callers, tokenLookup: callers }),
     dns: {
       ...(dnsAccess && { access: dnsAccess }),
       queries: queriesOf(settings.nodeName, () => tokens.dns),

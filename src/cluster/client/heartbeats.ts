@@ -12,7 +12,8 @@ import { MessageReader } from '../rpc/index.js'
 import type { MemberCounts } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
-const tokensHint = 'or create this agent\'s token file with "muster acl agent-tokens -node=NAME"'
+const tokensHint =
+  'check acl.tokens.agent, or create this agent\'s token file with "muster acl agent-tokens -node=NAME"'
 
 /** A changed report is sent at the earliest this share of the heartbeat interval after the previous heartbeat. */
 const reportShare = 0.1

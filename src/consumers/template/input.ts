@@ -7,7 +7,7 @@ export interface QueryFailure {
   readonly reason: string
   readonly detail: string
   readonly isTransient: boolean
-  /** Whether the cause is in another datacenter. */
+  /** Whether the cause is outside this machine's files: in another datacenter, or a token that is no longer valid. */
   readonly isRemote?: boolean
 }
 

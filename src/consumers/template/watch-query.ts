@@ -102,6 +102,8 @@ export async function watchQuery(
   for await (const _ of live.results(stop)) if (!stop.aborted) input.update(latestResult(), rejection)
 }
 
+const unknownToken = 'ACL not found'
+
 /**
  * ACLs remove entries from a result silently. If that leaves nothing, the token is probably the wrong one, and the
  * result must not empty a file.
@@ -110,7 +112,7 @@ function validated(response: TemplateApiResponse, secrets: SecretMask): Template
   const { status, body, hint = '', isFiltered = false } = response
   if (status !== 200 && status !== 404) {
     const reason =
-      status !== 403 ? `status ${status}` : body.includes('ACL not found') ? 'ACL not found' : 'permission denied'
+      status !== 403 ? `status ${status}` : body.includes(unknownToken) ? unknownToken : 'permission denied'
     throw new MusterError('TEMPLATE_QUERY', reason, {
       status,
       hint: [secrets.mask(body, 0, 500).trim(), hint].filter(Boolean).join('; '),
@@ -129,6 +131,6 @@ function failureOf(error: unknown, path: string, hasAttempts: boolean): QueryFai
     reason: errorMessage(error),
     detail: hint,
     isTransient: hasAttempts && (status >= 500 || status === 429),
-    isRemote: status >= 500 && /[?&]dc=/.test(path),
+    isRemote: (status >= 500 && /[?&]dc=/.test(path)) || errorMessage(error) === unknownToken,
   }
 }

@@ -32,7 +32,7 @@ export interface Readings {
 
 /** What the agent measures only while a deployment is in progress. */
 export interface Progress {
-  /** The steps that have work to do. For `sync`, that is only the agent's first sync. */
+  /** The steps that have work to do. For `sync`, that is the agent's first sync, or the lookup of a new token. */
   readonly busy: Readonly<Record<Step, boolean>>
   /** Identifies the problems that prevent a revision from running. Undefined if they are unknown. */
   readonly obstacles: readonly string[] | undefined

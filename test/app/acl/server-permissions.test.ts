@@ -72,3 +72,14 @@ void t.test('a secondary datacenter resolves ACL tokens in the primary only unti
   t.throws(() => permissions.of('new'), { code: 'ACL_NOT_FOUND' })
   t.equal(primary.requests.length, 1)
 })
+
+void t.test('a token counts as unknown only if the primary datacenter has responded', async t => {
+  for (const method of ['areUnknown', 'areUnknownInPrimary'] as const) {
+    const { permissions, primary } = await secondary(false)
+    t.strictSame(await permissions[method](['valid']), [false])
+    primary.response = { status: 403, index: '', body: 'ACL not found' }
+    t.strictSame(await permissions[method](['deleted']), [true])
+    primary.response = undefined
+    await t.rejects(permissions[method](['other']), { code: 'CLUSTER_UNREACHABLE' })
+  }
+})

@@ -37,6 +37,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'acl/challenge': { gets: 'open', body: () => ({ id: '' }) },
   'acl/decide': { gets: 'unverified', body: () => ({ nodeId: 'x', method: 'GET', target: '/', challenge: 'x' }) },
   'acl/token': { gets: 'blind' },
+  'acl/unknown-tokens': { gets: 'open', body: () => ({ secrets: ['x'] }) },
   'changes/inventory': { gets: 'refused' },
   'changes/read': { gets: 'refused' },
   'coordinate/ping': open,

@@ -1,0 +1,20 @@
+import type { Agent } from '../../agent/index.js'
+import { unknownTokenProblems } from '../problems/unknown-token-problems.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
+import { TokenAudit } from './token-audit.js'
+import { tokenUses } from './token-uses.js'
+
+/** Returns undefined if ACLs are disabled. */
+export function openTokenAudit(
+  { tokens, problems, closers, clock, random, log }: RoleDeps,
+  { tokenLookup: lookup }: AgentRole,
+  agent: Agent,
+): TokenAudit | undefined {
+  if (lookup === undefined) return undefined
+  const audit = new TokenAudit({ uses: () => tokenUses(agent, tokens), lookup, clock, random, log: log.child('acl') })
+  problems.addFurther(unknownTokenProblems(audit))
+  closers.add('token audit', () => {
+    audit.close()
+  })
+  return audit
+}
