@@ -33,7 +33,7 @@ const maxPacketBytes = 1432
 /** The protocol cannot quote, so its separators and line breaks become `_`. */
 const escapeName = (text: string): string => text.replaceAll(/[:|@#,\p{Cc}]/gu, '_')
 
-/** For a whole tag from the settings, whose colon separates its name from its value. */
+/** Only the first colon of a tag is a separator, so a value such as `service:web` stays as it is. */
 const escapeTag = (tag: string): string => tag.replaceAll(/[|,\p{Cc}]/gu, '_')
 
 /** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
@@ -41,7 +41,7 @@ function statsdLines(metrics: IntervalMetrics, { dialect, tags, hostname }: Stat
   const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
     const pairs = Object.entries(labels)
     if (dialect === 'statsd') return `${escapeName([name, ...pairs.map(([, label]) => label)].join('.'))}:${value}`
-    const all = [...pairs.map(([label, text]) => `${label}:${escapeName(text)}`), ...tags.map(escapeTag)]
+    const all = [...pairs.map(([label, text]) => `${label}:${text}`), ...tags].map(escapeTag)
     return `${escapeName(name)}:${value}${all.length === 0 ? '' : `|#${all.join(',')}`}`
   }
   const ofHost = (name: string): string =>

@@ -26,7 +26,7 @@ for (const [dialect, expected] of [
       'consul.left:0|g|#env:a:b_c',
       'consul.left:-3|g|#env:a:b_c',
       'consul.members:2|g|#status:alive,env:a:b_c',
-      'consul.members:1|g|#status:v1_2_c__x_y_z,env:a:b_c',
+      'consul.members:1|g|#status:v1:2_c_#x_y_z,env:a:b_c',
       'consul.dns.answer:250|ms|@0.5|#env:a:b_c',
     ],
   ],
