@@ -202,8 +202,8 @@ t.test('an agent without servers does not wait to announce its restart', async t
   const { clock, membership, killServers } = await connected(t, 8000)
   killServers()
   await clock.advance(10_000)
-  let failure
-  membership.announceRestart({ grace: seconds(30), leaves: false }).catch(error => (failure = error))
+  let failure: unknown
+  membership.announceRestart({ grace: seconds(30), leaves: false }).catch((error: unknown) => (failure = error))
   await clock.advance(1600)
   t.match(failure, { code: 'CLUSTER_UNREACHABLE' })
 })
