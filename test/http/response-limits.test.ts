@@ -78,14 +78,29 @@ void t.test('a response over http_max_response_bytes gets 413, even if only ?pre
 
 void t.test('large JSON lists are serialized one at a time, and only up to the response size limit', async t => {
   const serializer = new BodySerializer()
-  let serialized = 0
-  const list = jsonList(times(1000, {}), () => `"${++serialized}${'x'.repeat(mebibyte)}"`)
+  let serialized = ''
+  const item = `"${'x'.repeat(mebibyte)}"`
+  const list = (name: string) => jsonList(times(1000, {}), () => ((serialized += name), item))
   const format = { pretty: false, maxBytes: 10 * mebibyte }
-  const both = [serializer.serialize(list, format), serializer.serialize(list, format)]
-  t.equal(serialized, 11)
+  const both = [serializer.serialize(list('a'), format), serializer.serialize(list('b'), format)]
   t.match(serializer.serialize(jsonList([1], String), format), { status: 200 }, 'a small body does not wait')
   for (const built of both) t.equal((await built).status, 413)
-  t.equal(serialized, 21)
+  // Before each wait, the second list is serialized far enough to find that it is large.
+  t.match(serialized, /^a+ba*b{10,11}$/)
+  t.equal(serialized.replaceAll('b', '').length, 10)
+})
+
+void t.test('the event loop runs while a large body is built, also with ?pretty', async t => {
+  const items = times(100_000, { key: 'x'.repeat(100) })
+  const compact = { status: 200, type: 'application/json', bytes: Buffer.from(JSON.stringify(items)) }
+  for (const [content, pretty] of [
+    [jsonList(items, one => JSON.stringify(one)), false],
+    [compact, true],
+  ] as const) {
+    const built = new BodySerializer().serialize(content, { pretty, maxBytes: Infinity })
+    t.ok(built instanceof Promise)
+    t.ok((await built).bytes.toString() === (pretty ? `${JSON.stringify(items, null, 4)}\n` : JSON.stringify(items)))
+  }
 })
 
 void t.test('?pretty output matches that of JSON.stringify', async t => {

@@ -1,6 +1,8 @@
 import type { StoreChange, Revision } from '../../store/index.js'
-import { assertKv, decodeKv, isMirrored } from '../kv/kv-codec.js'
+import { CapturedEntry } from '../kv/captured-entry.js'
+import { assertKv, isMirrored } from '../kv/kv-codec.js'
 import { PrefixSet } from '../kv/prefix-set.js'
+import { sliceSize, type Work } from '../../lib/async/in-slices.js'
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
 import type { KvEntry } from '../kv/types.js'
 import { Tombstones } from '../kv/tombstones.js'
@@ -17,12 +19,12 @@ interface StoredEntry {
 
 const tombstoneLimit = 10_000
 
-const unlocked = { session: '', lockIndex: 0 } as const
-
 export interface KvReads {
   get(key: string): KvEntry | undefined
   /** Yields the entries under `prefix` in byte order. Consume them before the next write. */
   below(prefix: string): Iterable<KvEntry>
+  /** Collects the entries under `prefix` in byte order, as they are when the work starts. Run it to its end. */
+  captureBelow(prefix: string): Work<readonly CapturedEntry[]>
   /** Like {@link below}, but yields only keys, which is cheaper. */
   keysBelow(prefix: string): Iterable<string>
   /** Returns the keys that a session has locked, sorted. */
@@ -80,11 +82,26 @@ export class KvTable implements Table<KvReads>, KvReads {
   }
 
   get(key: string): KvEntry | undefined {
-    const stored = this.#rows.get(key)
-    if (stored === undefined) return undefined
-    const { flags, value } = decodeKv(stored.bytes)
-    const { session, lockIndex } = this.#locks.get(key) ?? unlocked
-    return { key, flags, value, created: stored.created, modified: stored.modified, session, lockIndex }
+    return this.#capture(key)?.decode()
+  }
+
+  *captureBelow(prefix: string): Work<readonly CapturedEntry[]> {
+    const keys = [...this.keysBelow(prefix)]
+    const overwritten = new Map<string, CapturedEntry | undefined>()
+    const retain = (key: string): void => {
+      if (key.startsWith(prefix) && !overwritten.has(key)) overwritten.set(key, this.#capture(key))
+    }
+    const entries: CapturedEntry[] = []
+    this.#locks.beforeChange.add(retain)
+    try {
+      for (const key of keys) {
+        const entry = overwritten.has(key) ? overwritten.get(key) : this.#capture(key)
+        if (entry !== undefined && entries.push(entry) % sliceSize === 0) yield
+      }
+    } finally {
+      this.#locks.beforeChange.delete(retain)
+    }
+    return entries
   }
 
   *below(prefix: string): Iterable<KvEntry> {
@@ -109,6 +126,7 @@ export class KvTable implements Table<KvReads>, KvReads {
 
   apply(change: StoreChange, touched: TouchedTopics): void {
     const key = changedKey(change).slice(this.prefix.length + 1)
+    for (const listener of this.#locks.beforeChange) listener(key)
     try {
       if (change.kind === 'delete') this.#remove(key, change.revision)
       else this.#put(key, change)
@@ -130,6 +148,11 @@ export class KvTable implements Table<KvReads>, KvReads {
     for (const listener of this.listeners) for (const key of changedKeys(previous.#rows, this.#rows)) listener(key)
   }
 
+  #capture(key: string): CapturedEntry | undefined {
+    const stored = this.#rows.get(key)
+    return stored && new CapturedEntry(key, stored, this.#locks.get(key))
+  }
+
   /** Returns the revision of a key's last change or deletion. */
   #indexOf(key: string): Revision {
     return this.#rows.get(key)?.modified ?? this.#tombstones.of(key)
@@ -138,10 +161,15 @@ export class KvTable implements Table<KvReads>, KvReads {
   /** Returns the revision of the last change or deletion under a prefix. */
   #indexBelow(prefix: string): Revision {
     let newest = this.#tombstones.below(prefix)
+    // A scan of all rows takes about as long as the lookups of a tenth of them.
+    let lookupsLeft = this.#rows.size / 10
     for (const key of this.#order.below(prefix)) {
+      if (--lookupsLeft < 0) break
       const { modified } = this.#rows.get(key) ?? { modified: newest }
       if (modified > newest) newest = modified
     }
+    if (lookupsLeft >= 0) return newest
+    for (const [key, { modified }] of this.#rows) if (modified > newest && key.startsWith(prefix)) newest = modified
     return newest
   }
 

@@ -18,6 +18,8 @@ export interface LockReads {
 export class LockTable implements Table<LockReads>, LockReads {
   readonly prefix = 'lock'
   readonly reads: LockReads = this
+  /** Called with the name of a key before its lock changes. The KV table also calls them before the value does. */
+  readonly beforeChange = new Set<(key: string) => void>()
   readonly #locks = new Map<string, KvLock>()
   readonly #bySession = new Map<string, Set<string>>()
 
@@ -30,6 +32,7 @@ export class LockTable implements Table<LockReads>, LockReads {
 
   apply(change: StoreChange): void {
     const key = changedKey(change).slice(this.prefix.length + 1)
+    for (const listener of this.beforeChange) listener(key)
     this.#forget(key)
     if (change.kind === 'delete') return
     const lock = { ...decodeLock(change.entry), modified: change.entry.modified }

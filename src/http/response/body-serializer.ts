@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
-import { layoutJson, layoutLength } from './json-layout.js'
+import { layingOut } from './json-layout.js'
 import type { SerializedBody } from './prepared-body.js'
+import { runAtOnce, runInSlices, type Work } from '../../lib/async/in-slices.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 
 /** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
@@ -43,24 +44,34 @@ export interface BodyFormat {
 }
 
 /**
- * Serializes response bodies. Large ones are throttled, so that each is sent or rejected before the next allocates
- * memory: pipelined requests, batched reads and the watches of a stream all arrive in one event loop turn.
+ * Serializes response bodies. Large ones are built in slices, and throttled so that each is sent or rejected before the
+ * next allocates memory: pipelined requests, batched reads and the watches of a stream all arrive in one event loop turn.
  */
 export class BodySerializer {
   #bytes = 0
   #pause: Promise<void> | undefined
+  /** Resolves when the body that is being built in slices is complete. */
+  #building: Promise<unknown> | undefined
 
   serialize(content: ResponseContent, format: BodyFormat): SerializedBody | Promise<SerializedBody> {
-    const pause = this.#bytes >= bytesPerTurn ? this.#pause : undefined
-    // During a pause only small bodies are built, so that they never queue behind large ones.
-    const built = serialize(
-      content,
-      pause === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
-    )
-    if (built === undefined && pause !== undefined) return pause.then(() => this.serialize(content, format))
-    const bytes = built?.bytes.length ?? format.maxBytes
-    if (bytes > chunkLength) this.#count(bytes)
-    return built ?? tooLarge(format.maxBytes)
+    const turn = this.#building ?? (this.#bytes >= bytesPerTurn ? this.#pause : undefined)
+    if (turn !== undefined) {
+      // Small bodies never queue behind large ones.
+      const small = runAtOnce(serializing(content, { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) }))
+      return small ?? turn.then(() => this.serialize(content, format))
+    }
+    const complete = (built: SerializedBody | undefined): SerializedBody => {
+      const bytes = built?.bytes.length ?? format.maxBytes
+      if (bytes > chunkLength) this.#count(bytes)
+      return built ?? tooLarge(format.maxBytes)
+    }
+    const built = runInSlices(serializing(content, format))
+    if (!(built instanceof Promise)) return complete(built)
+    const completed = built.then(complete).finally(() => {
+      this.#building = undefined
+    })
+    this.#building = completed.catch(() => undefined)
+    return completed
   }
 
   #count(bytes: number): void {
@@ -75,15 +86,19 @@ export class BodySerializer {
 }
 
 /** Undefined when the body exceeds the limit. */
-function serialize(content: ResponseContent, { pretty, maxBytes }: BodyFormat): SerializedBody | undefined {
-  const built = 'items' in content ? serializeList(content, maxBytes) : content
+function* serializing(content: ResponseContent, { pretty, maxBytes }: BodyFormat): Work<SerializedBody | undefined> {
+  const built = 'items' in content ? yield* serializingList(content, maxBytes) : content
   if (built?.type !== jsonType) return built
-  const length = pretty && built.bytes.length <= maxBytes ? layoutLength(built.bytes) : built.bytes.length
-  if (length > maxBytes) return undefined
-  return pretty ? { ...built, bytes: layoutJson(built.bytes, length) } : built
+  if (built.bytes.length > maxBytes) return undefined
+  if (!pretty) return built
+  const bytes = yield* layingOut(built.bytes, maxBytes)
+  return bytes && { ...built, bytes }
 }
 
-function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: number): SerializedBody | undefined {
+function* serializingList(
+  { items, before = '', after = '' }: JsonList,
+  maxBytes: number,
+): Work<SerializedBody | undefined> {
   const chunks: Buffer[] = []
   let length = 0
   let text = `${before}[`
@@ -97,6 +112,7 @@ function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: n
     length += chunk.length
     if (length > maxBytes) return undefined
     chunks.push(chunk)
+    yield
   }
   const last = Buffer.from(`${text}]${after}`)
   const bytes = chunks.length === 0 ? last : Buffer.concat([...chunks, last])

@@ -1,24 +1,33 @@
+import { runAtOnce, type Work } from '../../lib/async/in-slices.js'
+
 const indent = 4
 const [quote, backslash, comma, colon, openList, closeList, openObject, closeObject] = Buffer.from('"\\,:[]{}')
 const newline = 0x0a
 /** From this length on, a native copy is faster than a loop. */
 const longString = 64
 
+const bytesPerStep = 64 * 1024
+
 /** The length of {@link layoutJson}'s result, without building it. */
-export const layoutLength = (compact: Buffer): number => layOut(compact, undefined)
+export const layoutLength = (compact: Buffer): number => runAtOnce(layOut(compact, undefined))
 
 /**
  * Formats compact JSON for `?pretty`, with four-space indentation and a trailing newline. Works on the bytes, since
  * parsing would corrupt numbers above 2^53.
  */
-export function layoutJson(compact: Buffer, length = layoutLength(compact)): Buffer {
+export const layoutJson = (compact: Buffer): Buffer => runAtOnce(layingOut(compact, Infinity)) ?? compact
+
+/** Like {@link layoutJson}. Returns undefined if the result would exceed `maxBytes`. */
+export function* layingOut(compact: Buffer, maxBytes: number): Work<Buffer | undefined> {
+  const length = yield* layOut(compact, undefined)
+  if (length > maxBytes) return undefined
   const pretty = Buffer.alloc(length, ' ')
-  layOut(compact, pretty)
+  yield* layOut(compact, pretty)
   return pretty
 }
 
 /** Writes everything but the added spaces to `out`, and returns the total length. */
-function layOut(compact: Buffer, out: Buffer | undefined): number {
+function* layOut(compact: Buffer, out: Buffer | undefined): Work<number> {
   let length = 0
   let depth = 0
   const put = (byte = 0): void => {
@@ -29,7 +38,11 @@ function layOut(compact: Buffer, out: Buffer | undefined): number {
     put(newline)
     length += indent * depth
   }
-  for (let at = 0; at < compact.length; at++) {
+  for (let at = 0, stepEnd = bytesPerStep; at < compact.length; at++) {
+    if (at >= stepEnd) {
+      stepEnd = at + bytesPerStep
+      yield
+    }
     const byte = compact[at]
     if (byte === closeList || byte === closeObject) {
       depth--

@@ -1,4 +1,4 @@
-import { checkPermission, checkWritesTree, denied } from '../../policy/index.js'
+import { checkPermission, checkWritesTree, denied, type AclFilter } from '../../policy/index.js'
 import {
   kvAcquire,
   kvCas,
@@ -23,7 +23,8 @@ import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../serializers/kv-json.js'
 import type { Caller } from '../../model/acl/access.js'
-import { jsonList, mappedJsonList } from '../response/body-serializer.js'
+import { jsonList, mappedJsonList, type ResponseContent } from '../response/body-serializer.js'
+import { filtering, runInSlices, type Work } from '../../lib/async/in-slices.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -122,11 +123,14 @@ function list(
     topic: catalog.kv.topics.below(prefix),
     varyBy: ['recurse'],
     authorize,
-    build: (_isClientWaiting, aclFilter) => {
-      const entries = aclFilter.of([...catalog.kv.below(prefix)], ({ key }) => aclFilter.canRead('key', key))
-      return entries.length === 0 ? notFoundBody : jsonList(entries, entry => kvJson(entry))
-    },
+    build: (_isClientWaiting, aclFilter) => runInSlices(listing(catalog.kv, prefix, aclFilter)),
   })
+}
+
+function* listing(kv: RouteDeps['catalog']['kv'], prefix: string, aclFilter: AclFilter): Work<ResponseContent> {
+  const all = yield* kv.captureBelow(prefix)
+  const entries = aclFilter.isDisabled ? all : yield* filtering(all, ({ key }) => aclFilter.canRead('key', key))
+  return entries.length === 0 ? notFoundBody : jsonList(entries, entry => kvJson(entry.decode()))
 }
 
 function keys(
@@ -137,19 +141,19 @@ function keys(
   const { rest: prefix, query } = request
   // Old clients use this misspelled name.
   const separator = query.first(query.has('separator') ? 'separator' : 'seperator')
+  function* listingKeys(all: readonly string[], aclFilter: AclFilter): Work<ResponseContent> {
+    const visible = aclFilter.isDisabled ? all : yield* filtering(all, key => aclFilter.canRead('key', key))
+    const found = foldKeys(visible, prefix, separator)
+    // If keys were hidden by ACLs, respond with an empty list instead of 404.
+    return found.length === 0 && prefix !== '' && !aclFilter.hasFiltered
+      ? notFoundBody
+      : mappedJsonList(found, key => key)
+  }
   return reads.respond(request, {
     topic: catalog.kv.topics.below(prefix),
     varyBy: ['keys', 'separator', 'seperator'],
     authorize,
-    build: (_isClientWaiting, aclFilter) => {
-      const all = catalog.kv.keysBelow(prefix)
-      const visible = aclFilter.isDisabled ? all : [...all].filter(key => aclFilter.canRead('key', key))
-      const found = foldKeys(visible, prefix, separator)
-      // If keys were hidden by ACLs, respond with an empty list instead of 404.
-      return found.length === 0 && prefix !== '' && !aclFilter.hasFiltered
-        ? notFoundBody
-        : mappedJsonList(found, key => key)
-    },
+    build: (_isClientWaiting, aclFilter) => runInSlices(listingKeys([...catalog.kv.keysBelow(prefix)], aclFilter)),
   })
 }
 

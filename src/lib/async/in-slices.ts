@@ -28,3 +28,33 @@ export async function mapInSlices<Item, Result>(items: Iterable<Item>, map: (ite
   }
   return results
 }
+
+/** Synchronous work that yields wherever it may be interrupted. */
+export type Work<Result> = Generator<void, Result, void>
+
+/** Runs work for a few milliseconds at a time. Work that fits into one slice returns its result at once. */
+export function runInSlices<Result>(work: Work<Result>): Result | Promise<Result> {
+  let sliceEnd: number | undefined
+  for (;;) {
+    const step = work.next()
+    if (step.done === true) return step.value
+    // Most work never yields, and so never reads the clock.
+    sliceEnd ??= performance.now() + sliceMs
+    if (performance.now() >= sliceEnd) return nextTurn().then(() => runInSlices(work))
+  }
+}
+
+/** Runs work without an interruption. */
+export function runAtOnce<Result>(work: Work<Result>): Result {
+  for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value
+}
+
+export function* filtering<Item>(items: Iterable<Item>, isSelected: (item: Item) => boolean): Work<Item[]> {
+  const selected: Item[] = []
+  let count = 0
+  for (const item of items) {
+    if (isSelected(item)) selected.push(item)
+    if (++count % sliceSize === 0) yield
+  }
+  return selected
+}
