@@ -41,6 +41,7 @@ import type { MoveFailures } from './roles/move-failures.js'
 import { PreviousStore } from './roles/previous-store.js'
 import { agentProblems } from './problems/index.js'
 import { ProblemList } from './problems/problem-list.js'
+import { writeLocations, WriteProblems } from './problems/write-problems.js'
 
 export interface DaemonOptions {
   readonly config: StartConfig
@@ -100,6 +101,11 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const { settings, persistence } = config
   const log = logs.root
 
+  const writes = new WriteProblems(writeLocations(settings), clock, log.child('agent'))
+  closers.add('failed writes', () => {
+    writes.close()
+  })
+
   // The node's identity. Server code is loaded now, not on first use: an upgrade may remove a running agent's files.
   const server = settings.engine === 'none' ? undefined : await import('./roles/open-server.js')
   const metrics = openMetrics(settings, { clock, log: log.child('metrics'), closers, sharesProcess })
@@ -124,7 +130,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const { secrets } = config.initial.load
   maskOwnKeys(secrets, tokens, identities.agent.keyring)
   const problems = new ProblemList(metrics, secrets)
-  problems.add(() => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
+  problems.add(writes.problems, () => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
   const proxies = checkProxies(settings, process.env, secrets, message => {
     log.child('checks').warn(message)
   })

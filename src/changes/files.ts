@@ -6,6 +6,7 @@ import PQueue from 'p-queue'
 import type { Clock } from '../lib/async/clock.js'
 import { errorCode, MusterError } from '../lib/errors.js'
 import { unlessMissing } from '../lib/fs/unless-missing.js'
+import { recorded } from '../lib/fs/failed-writes.js'
 import { printableLines } from '../lib/text/printable.js'
 import { endOfLines, readLinesBackward } from './read-backward.js'
 import {
@@ -130,12 +131,13 @@ export class ChangeFiles implements ChangeStorage {
   }
 
   #write(change: (files: GrowingFile[]) => Promise<void>): Promise<void> {
-    return this.#writes.add(async () => {
+    const write = async (): Promise<void> => {
       const files = this.#files ?? (await this.#resume())
       this.#files = undefined
       await change(files)
       this.#files = files
-    })
+    }
+    return this.#writes.add(() => recorded(this.#directory, write))
   }
 
   async #listAll(): Promise<GrowingFile[]> {

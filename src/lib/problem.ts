@@ -22,6 +22,8 @@ export const problemSeverities = {
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',
   'disk-full': 'error',
+  'write-failed': 'error',
+  'store-unwritable': 'error',
   'change-log-gap': 'warning',
   'change-log-copy-failed': 'warning',
   'template-failed': 'error',

@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { GroupCommit } from '../../lib/async/group-commit.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import type { Logger } from '../../lib/telemetry/index.js'
@@ -60,7 +61,9 @@ export class EntryLog {
     this.#maxBytes = maxBytes
     this.#clock = clock
     this.#log = log
-    ensureFolder(dirname(path), 0o700)
+    writeOrRetry(dirname(path), () => {
+      ensureFolder(dirname(path), 0o700)
+    })
     this.#file = new JournalFile(path, compactionSlackBytes, new RecordedSize(path))
     this.#groupCommit = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { copyFile, writeFile } from 'node:fs/promises'
 import { openToAppend, replaceFile, type AppendedFile } from '../../lib/fs/durable-files.js'
+import { recorded } from '../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { tryParseJson } from '../../lib/data/plain-data.js'
 import type { RecordedSize } from './recorded-size.js'
@@ -154,7 +155,7 @@ export class JournalFile {
   async #replace(): Promise<void> {
     await this.#closeFile()
     // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
-    if (this.#needsDamagedCopy) await this.#copyDamaged()
+    if (this.#needsDamagedCopy) await recorded(this.path, () => this.#copyDamaged())
     this.#recordedSize?.forget()
     const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)

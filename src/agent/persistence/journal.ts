@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { JournalFile } from './journal-file.js'
 
@@ -31,7 +32,9 @@ export class Journal {
   constructor(path: string, clock: Clock, log: Logger) {
     this.#clock = clock
     this.#log = log
-    ensureFolder(dirname(path), 0o700)
+    writeOrRetry(dirname(path), () => {
+      ensureFolder(dirname(path), 0o700)
+    })
     this.#file = new JournalFile(path)
     const { lines } = this.#file.unreadable
     if (lines > 0) log.warn('skipped unreadable lines of a state file', { path, lines })

@@ -2,6 +2,7 @@ import path from 'node:path'
 import type { AddressChoice, NamedAddress } from '../../config/index.js'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 
 /** Stores the advertised address once it has been seen on an interface of this machine. 0.4.0 reads this file too. */
@@ -27,8 +28,10 @@ export function readAddressChoice(dataDir: string): AddressChoice | undefined {
 
 export function persistAddressChoice(dataDir: string, choice: AddressChoice): void {
   if (dataDir === '') return
-  replaceFileSync(choiceFile(dataDir), `${JSON.stringify(choice)}\n`)
-  replaceFileSync(addressFile(dataDir), `${choice.current.address}\n`)
+  writeOrRetry(choiceFile(dataDir), () => {
+    replaceFileSync(choiceFile(dataDir), `${JSON.stringify(choice)}\n`)
+    replaceFileSync(addressFile(dataDir), `${choice.current.address}\n`)
+  })
 }
 
 function namedAddress(value: unknown): NamedAddress | undefined {

@@ -24,6 +24,7 @@ import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 import type { Closers } from '../lifecycle/closers.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 
 const fileName = 'cluster-key'
@@ -40,7 +41,9 @@ export function openClusterKey({ server, dataDir, acl }: Settings, log: Logger):
   return new ClusterKey(isPersisted ? (readSmallFile(file)?.trim() ?? '') : '', secret => {
     if (!isPersisted) return
     try {
-      replaceFileSync(file, `${secret}\n`)
+      writeOrRetry(file, () => {
+        replaceFileSync(file, `${secret}\n`)
+      })
     } catch (error) {
       log.warn('failed to persist the cluster key', { file, error: errorMessage(error) })
     }
@@ -70,7 +73,7 @@ export interface AgentRpc {
   /** Authorizes incoming RPCs. */
   readonly access: Pick<RpcAccess, 'setResolver'>
   /** The shared key with which servers authenticate to each other. */
-  readonly key: Pick<ClusterKey, 'setSource'>
+  readonly key: Pick<ClusterKey, 'setSource' | 'isKnown'>
   /** Has the ID of this agent's cluster. */
   readonly guard: ClusterGuard
   /** Reports the skipped addresses of `remote`. It has no ID, because each pinned address has its own. */

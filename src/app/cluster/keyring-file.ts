@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { flushFolderSync, removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
+import { recordedSync, writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { JoinFailure } from '../../cluster/index.js'
@@ -38,7 +39,11 @@ export function openKeyring(settings: Settings, log: Logger): Keyring | undefine
     return new Keyring(persisted, persist)
   }
   if (encrypt === '') return undefined
-  persist([encrypt])
+  // Until the file is written, a restart gets the same key from `encrypt`.
+  if (file !== undefined)
+    writeOrRetry(file, () => {
+      persist([encrypt])
+    })
   return new Keyring([readEncryptionKey(encrypt)], persist)
 }
 
@@ -92,6 +97,8 @@ function readKeys(file: string): KeyringKeys | undefined {
 
 function write(file: string, encodedKeys: readonly string[]): void {
   const folder = path.dirname(file)
-  if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) flushFolderSync(path.dirname(folder))
-  replaceFileSync(file, `${JSON.stringify(encodedKeys, undefined, 2)}\n`)
+  recordedSync(file, () => {
+    if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) flushFolderSync(path.dirname(folder))
+    replaceFileSync(file, `${JSON.stringify(encodedKeys, undefined, 2)}\n`)
+  })
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import type { RoleDeps } from '../roles/role.js'
 
@@ -18,7 +19,9 @@ export function openProbeKey({ settings: { dataDir }, log }: Pick<RoleDeps, 'set
   const persisted = tryReadFile(file)?.trim() ?? ''
   if (/^[\w-]{43}$/.test(persisted)) return persisted
   try {
-    replaceFileSync(file, `${created}\n`)
+    writeOrRetry(file, () => {
+      replaceFileSync(file, `${created}\n`)
+    })
   } catch (error) {
     log.child('cluster').warn('failed to persist the probe key', { file, error: errorMessage(error) })
   }

@@ -5,6 +5,7 @@ import { openPersistence, type Persistence } from '../../agent/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { markerNeedsWriting, formatMarker } from '../../store/data-format.js'
 import { removeTemporaries, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
@@ -21,7 +22,7 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
   try {
     createDataDir(dataDir)
     checkDataDirFormat(dataDir)
-    assertWritable(dataDir)
+    assertUsable(dataDir)
     return openPersistence(dataDir, clock, log)
   } catch (error) {
     if (error instanceof MusterError && error.code === 'DATA_FORMAT') throw error
@@ -30,6 +31,15 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
       hint: hintFor(dataDir, error),
     })
   }
+}
+
+/** A directory that is read-only from its first use on is a wrong setting. Later, the cause is a disk that fails. */
+function assertUsable(dataDir: string): void {
+  const check = (): void => {
+    assertWritable(dataDir)
+  }
+  if (isKnownNode(dataDir) || fs.existsSync(path.join(dataDir, formatFile))) writeOrRetry(dataDir, check)
+  else check()
 }
 
 function createDataDir(dataDir: string): void {
@@ -67,11 +77,14 @@ function checkDataDirFormat(dataDir: string): boolean {
   return markerNeedsWriting(readSmallFile(file), `the data directory ${dataDir}`, file)
 }
 
-/** Stores the format marker of a locked data directory. A full disk does not stop the agent: the next start retries. */
+/** Stores the format marker of a locked data directory. A failure does not stop the agent. */
 export function markFormat(dataDir: string, log: Logger): void {
   if (!checkDataDirFormat(dataDir)) return
   try {
-    replaceFileSync(path.join(dataDir, formatFile), formatMarker)
+    const file = path.join(dataDir, formatFile)
+    writeOrRetry(file, () => {
+      replaceFileSync(file, formatMarker)
+    })
   } catch (error) {
     log.warn('cannot write the format marker of the data directory', { error: errorMessage(error) })
   }
@@ -95,6 +108,7 @@ const folders: readonly { readonly folder: string; readonly names?: readonly str
       'known-servers.json',
       'known-addresses.json',
       'cluster-id',
+      'write-probe',
     ],
   },
   { folder: 'registered' },

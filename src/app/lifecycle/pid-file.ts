@@ -2,29 +2,45 @@ import fs from 'node:fs'
 import { basename } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
+import { writeOrRetry, writeRemedy } from '../../lib/fs/failed-writes.js'
 import { platform } from '../../lib/platform/index.js'
 
 /**
- * Writes the PID file and returns a function that removes it.
- * @throws MusterError PID_FILE if the file cannot be written or belongs to another running agent
+ * Writes the PID file and returns a function that removes it. A disk that fails only delays the write, because the data
+ * directory and the ports keep a second agent out too.
+ * @throws MusterError PID_FILE if the path is unusable or the file belongs to another running agent
  */
 export function writePidFile(path: string): () => void {
-  const owner = runningOwner(path)
-  if (owner !== undefined) {
-    throw new MusterError(
-      'PID_FILE',
-      `the pid file ${path} belongs to the agent with process id ${owner}, which is running`,
-      { hint: 'stop that agent, or give this one another -pid-file' },
-    )
-  }
   try {
-    fs.writeFileSync(path, `${process.pid}\n`)
+    writeOrRetry(path, () => {
+      assertUnowned(path)
+      fs.writeFileSync(path, `${process.pid}\n`)
+    })
   } catch (error) {
-    throw new MusterError('PID_FILE', `cannot write the pid file ${path}: ${errorMessage(error)}`, { cause: error })
+    if (error instanceof MusterError) throw error
+    throw new MusterError('PID_FILE', `cannot write the pid file ${path}: ${errorMessage(error)}`, {
+      cause: error,
+      hint: `${writeRemedy(error)}, or choose another -pid-file`,
+    })
   }
   return () => {
-    if (readPid(path) === process.pid) fs.rmSync(path, { force: true })
+    try {
+      // A full disk leaves an empty file.
+      if (readPid(path) === process.pid || tryRead(path) === '') fs.rmSync(path, { force: true })
+    } catch {
+      // The disk is read-only. The next start ignores the PID of a process that has exited.
+    }
   }
+}
+
+function assertUnowned(path: string): void {
+  const owner = runningOwner(path)
+  if (owner === undefined) return
+  throw new MusterError(
+    'PID_FILE',
+    `the pid file ${path} belongs to the agent with process id ${owner}, which is running`,
+    { hint: 'stop that agent, or give this one another -pid-file' },
+  )
 }
 
 /**

@@ -3,6 +3,7 @@ import path from 'node:path'
 import { isLookup } from '../../auto-join/index.js'
 import { hasEtcdData } from '../../store/etcd/supervisor/index.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
@@ -59,12 +60,12 @@ function readSavedRole(dataDir: string): SavedRole {
  * @throws MusterError DATA_DIR
  */
 export const persistClientRole = (dataDir: string, joined: readonly string[]): void => {
-  writeRoleFile(dataDir, { role: 'client', joined })
+  writeRoleFile(dataDir, { role: 'client', joined }, 'now')
 }
 
 /**
  * Persists the configured role, so that a later start without a role keeps it. An agent that is a server only by
- * default is not recorded.
+ * default is not recorded. A disk that fails only delays the write, because the settings name the role.
  * @throws MusterError DATA_DIR
  */
 export function persistRole({ dataDir, dev, server, hasNoRole, enrollment, cluster }: Settings): void {
@@ -76,15 +77,20 @@ export function persistRole({ dataDir, dev, server, hasNoRole, enrollment, clust
     server
       ? { role: 'server', joined: [] }
       : { role: 'client', joined: configured.length > 0 ? configured : savedJoinAddresses(dataDir) },
+    'once-possible',
   )
 }
 
-/** Writes the role file if it changed. The write is durable on return, because the agent then acts in that role. */
-function writeRoleFile(dataDir: string, saved: SavedRole): void {
+/** Writes the role file if it changed. With `now`, the write is durable on return. */
+function writeRoleFile(dataDir: string, saved: SavedRole, when: 'now' | 'once-possible'): void {
   const file = path.join(dataDir, roleFile)
   const text = `${JSON.stringify(saved)}\n`
-  try {
+  const write = (): void => {
     if (readSmallFile(file) !== text) replaceFileSync(file, text)
+  }
+  try {
+    if (when === 'now') write()
+    else writeOrRetry(file, write)
   } catch (cause) {
     throw new MusterError('DATA_DIR', `cannot save the agent role to ${file}: ${errorMessage(cause)}`, {
       cause,

@@ -1,5 +1,6 @@
 import { commandClock, systemClock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { fileOfError, isDiskFailure, writeRemedy } from '../../lib/fs/failed-writes.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
 import { report, type Settings } from '../../config/index.js'
@@ -156,9 +157,21 @@ function tryOpenLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): 
 }
 
 function printError(error: unknown, io: DaemonIo): void {
-  io.err(`==> ${errorMessage(error)}\n`)
-  for (const hint of [error instanceof MusterError ? error.hint : undefined, sandboxHint(error)])
-    if (hint !== undefined) io.err(`    ${hint}\n`)
+  const { message, hint: ownHint } = describeError(error)
+  io.err(`==> ${message}\n`)
+  for (const hint of [ownHint, sandboxHint(error)]) if (hint !== undefined) io.err(`    ${hint}\n`)
+}
+
+/** The system error of a write names neither its file nor a remedy. */
+function describeError(error: unknown): { readonly message: string; readonly hint: string | undefined } {
+  const message = errorMessage(error)
+  if (error instanceof MusterError) return { message, hint: error.hint }
+  const file = fileOfError(error)
+  if (file === undefined && !isDiskFailure(error)) return { message, hint: undefined }
+  return {
+    message: `cannot write ${file ?? 'to the data directory'}: ${message}`,
+    hint: `${writeRemedy(error)}; the agent cannot run without this write`,
+  }
 }
 
 function openLog({ settings, initial }: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub {

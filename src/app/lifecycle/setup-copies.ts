@@ -10,6 +10,7 @@ import {
 } from '../../config/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 
@@ -30,11 +31,12 @@ export function withSetupCopies(store: LastGoodStore, dataDir: string, log: Logg
   const update = (): void => {
     const record = recordIn(store)
     const files = record?.setup === 'none' ? [] : setupFilesIn(record)
+    const directory = copiesDirectory(dataDir)
+    const texts = new Map(files.map(one => [copyPath(dataDir, one.path, one.text), one.text]))
     try {
-      writeCopies(
-        copiesDirectory(dataDir),
-        new Map(files.map(one => [copyPath(dataDir, one.path, one.text), one.text])),
-      )
+      writeOrRetry(directory, () => {
+        writeCopies(directory, texts)
+      })
     } catch (error) {
       log.warn('cannot copy the setup files to the data directory', { error: errorMessage(error) })
     }

@@ -3,6 +3,7 @@ import path from 'node:path'
 import { isSingleServer } from '../../config/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import type { RoleDeps } from './role.js'
@@ -24,7 +25,10 @@ export function changeLogStart({ settings, clock, log }: Pick<RoleDeps, 'setting
     if (!isSingleServer(settings) && !isImported)
       start = stored === singleServer ? Math.ceil(clock.now()) : Number(stored) || 0
     const next = isSingleServer(settings) ? singleServer : String(start)
-    if (next !== stored) replaceFileSync(file, `${next}\n`)
+    if (next !== stored)
+      writeOrRetry(file, () => {
+        replaceFileSync(file, `${next}\n`)
+      })
   } catch (error) {
     log.warn('failed to persist where the change log starts', { file, error: errorMessage(error) })
   }

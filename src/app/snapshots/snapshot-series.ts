@@ -4,6 +4,7 @@ import path from 'node:path'
 import { checkArchive, stateLimit } from '../../backup/index.js'
 import { errorCode } from '../../lib/errors.js'
 import { replaceVerified, withoutTemporarySuffix } from '../../lib/fs/durable-files.js'
+import { recordedSync } from '../../lib/fs/failed-writes.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { formatSnapshotName, nodeLabel, parseSnapshotName, type SnapshotName } from '../../model/snapshot-name.js'
 
@@ -31,7 +32,9 @@ export class SnapshotSeries {
   async prepare(): Promise<SnapshotName | undefined> {
     const files = await this.#list().catch((error: unknown) => {
       if (errorCode(error) !== 'ENOENT') throw error
-      ensureFolder(this.directory, 0o700)
+      recordedSync(this.directory, () => {
+        ensureFolder(this.directory, 0o700)
+      })
       return []
     })
     for (const file of files) if (file.isTemporary) await fs.rm(file.path, { force: true })

@@ -37,10 +37,12 @@ const topics: ReadonlyMap<string, string> = new Map(
     'service': 'service',
     'snapshot': 'snapshot',
     'source': 'docker',
+    'store': 'disk',
     'sync': 'sync',
     'template': 'template',
     'views': 'cache',
     'watch': 'requests',
+    'write': 'disk',
   } satisfies Record<TopicKey<ProblemCode>, string>),
 )
 

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import fs from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
+import { recorded } from '../../lib/fs/failed-writes.js'
 
 /** Suffix of upload files. Any left by a killed agent are removed at its next start. */
 export const uploadSuffix = '.upload.tmp'
@@ -19,18 +20,22 @@ export async function withUpload<Result>(
   use: (chunks: AsyncIterable<Buffer>, file: () => AsyncIterable<Buffer>) => Promise<Result>,
 ): Promise<Result> {
   const name = path.join(folder === '' ? os.tmpdir() : folder, `muster-${randomUUID()}${uploadSuffix}`)
-  const handle = await fs.open(name, 'wx', 0o600)
+  const handle = await recorded(name, () => fs.open(name, 'wx', 0o600))
   try {
-    return await use(writeThrough(upload, handle), () => createReadStream(name))
+    return await use(writeThrough(upload, name, handle), () => createReadStream(name))
   } finally {
     await handle.close()
     await fs.rm(name, { force: true })
   }
 }
 
-async function* writeThrough(upload: AsyncIterable<Buffer>, handle: fs.FileHandle): AsyncGenerator<Buffer> {
+async function* writeThrough(
+  upload: AsyncIterable<Buffer>,
+  name: string,
+  handle: fs.FileHandle,
+): AsyncGenerator<Buffer> {
   for await (const chunk of upload) {
-    await handle.writeFile(chunk)
+    await recorded(name, () => handle.writeFile(chunk))
     yield chunk
   }
 }

@@ -15,6 +15,7 @@ import { open, rm, type FileHandle } from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError, errorCode } from '../errors.js'
 import { platform } from '../platform/index.js'
+import { recorded, recordedSync } from './failed-writes.js'
 import { makePrivate } from './private-files.js'
 import { renameOver, renameOverSync } from './rename-over.js'
 
@@ -27,7 +28,8 @@ import { renameOver, renameOverSync } from './rename-over.js'
  * 3. Rename it over the target, which is atomic.
  * 4. Fsync the directory. Until then a power failure could restore the old file after the write was acknowledged.
  *
- * Removals also end with step 4. All files have mode 0600, because they may contain secrets.
+ * Removals also end with step 4. All files have mode 0600, because they may contain secrets. The result of each
+ * write and removal is recorded in `failed-writes.ts`.
  */
 
 const temporarySuffix = '.tmp'
@@ -40,6 +42,12 @@ const privateMode = 0o600
  * @throws the system error; the file is unchanged unless the directory fsync failed
  */
 export function replaceFileSync(file: string, content: string): void {
+  recordedSync(file, () => {
+    replaceSync(file, content)
+  })
+}
+
+function replaceSync(file: string, content: string): void {
   const temporary = `${file}${temporarySuffix}`
   try {
     rmSync(temporary, { force: true })
@@ -58,11 +66,11 @@ export function replaceFileSync(file: string, content: string): void {
 
 /** Asynchronous {@link replaceFileSync}. Calls for the same file must not overlap. Rejects with the system error. */
 export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
-  replace(file, content, createExclusive, nothing)
+  recorded(file, () => replace(file, content, createExclusive, nothing))
 
 /** Like {@link replaceFile}, for a file outside the data directory, where it may inherit wider permissions. */
 export const replacePrivateFile = (file: string, content: string): Promise<void> =>
-  replace(file, content, createPrivate, nothing)
+  recorded(file, () => replace(file, content, createPrivate, nothing))
 
 /**
  * Like {@link replacePrivateFile}, but runs `verify` on the temporary file before the rename, and returns its result.
@@ -72,7 +80,7 @@ export const replaceVerified = <Result>(
   file: string,
   content: string | Uint8Array,
   verify: (temporary: string) => Promise<Result>,
-): Promise<Result> => replace(file, content, createPrivate, verify)
+): Promise<Result> => recorded(file, () => replace(file, content, createPrivate, verify))
 
 const nothing = (): Promise<void> => Promise.resolve()
 
@@ -120,6 +128,26 @@ async function replace<Result>(
   return result
 }
 
+/** Resolves with whether a small file can be written in the directory. Removes the file again, and records nothing. */
+export async function probeWrite(folder: string): Promise<boolean> {
+  const file = path.join(folder, `write-probe${temporarySuffix}`)
+  try {
+    const handle = await createExclusive(file)
+    try {
+      // Large enough to need a block of its own.
+      await handle.writeFile(Buffer.alloc(4096))
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+    return true
+  } catch {
+    return false
+  } finally {
+    await rm(file, { force: true }).catch(() => undefined)
+  }
+}
+
 /** An append-only file. Data is on disk when {@link append} resolves. */
 export interface AppendedFile {
   /**
@@ -132,6 +160,11 @@ export interface AppendedFile {
 
 /** Opens a file for appending, creating it with mode 0600 if needed. Rejects with the system error. */
 export async function openToAppend(file: string): Promise<AppendedFile> {
+  const opened = await recorded(file, () => openAppended(file))
+  return { append: text => recorded(file, () => opened.append(text)), close: () => opened.close() }
+}
+
+async function openAppended(file: string): Promise<AppendedFile> {
   const { durableWriteFlag } = platform.files
   const toAppend = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY
   const handle = await open(file, toAppend | durableWriteFlag, privateMode)
@@ -167,13 +200,15 @@ async function writeFully(handle: FileHandle, bytes: Buffer): Promise<void> {
  * @throws the system error
  */
 export function removeFileSync(file: string): void {
-  try {
-    rmSync(file)
-  } catch (error) {
-    if (errorCode(error) === 'ENOENT') return
-    throw error
-  }
-  flushFolderSync(path.dirname(file))
+  recordedSync(file, () => {
+    try {
+      rmSync(file)
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT') return
+      throw error
+    }
+    flushFolderSync(path.dirname(file))
+  })
 }
 
 /**
@@ -184,8 +219,10 @@ export function removeFileSync(file: string): void {
 export function moveAsideSync(from: string, to: string): string {
   let target = to
   for (let number = 2; existsSync(target); number++) target = `${to}-${number}`
-  renameSync(from, target)
-  flushFolderSync(path.dirname(target))
+  recordedSync(from, () => {
+    renameSync(from, target)
+    flushFolderSync(path.dirname(target))
+  })
   return target
 }
 

@@ -3,6 +3,7 @@ import { basename, dirname, extname, join, normalize, sep } from 'node:path'
 import type { Clock } from '../async/clock.js'
 import { errorCode, errorMessage, MusterError } from '../errors.js'
 import { ensureFolder, tryListFolder } from '../fs/folder.js'
+import { isDiskFailure, recordWrite } from '../fs/failed-writes.js'
 
 /** The `log_file` and `log_rotate_*` settings. */
 export interface LogFileOptions {
@@ -29,11 +30,12 @@ export class LogFile {
   #openedAt = 0
   #lastStamp = 0
   #failing = false
+  #hasCreatedFolder = false
 
   /**
    * Opens the first file, creating its directory if needed. Later failures, such as a full disk, go to `onError` once
    * until writing succeeds again; lines in between are lost.
-   * @throws MusterError LOG_FILE if the file cannot be opened
+   * @throws MusterError LOG_FILE if the file cannot be opened, unless its disk fails
    */
   constructor(options: LogFileOptions, clock: Clock, onError: (message: string) => void) {
     this.#options = options
@@ -44,11 +46,13 @@ export class LogFile {
     this.#extension = extname(path) === '' ? '.log' : extname(path)
     this.#stem = basename(path, extname(path))
     try {
-      ensureFolder(this.#folder)
+      this.#createFolder()
       // If the clock was set back, a file named after the time would sort first, and be pruned before older ones.
       this.#lastStamp = Number((this.#ownFiles(tryListFolder(this.#folder)).at(-1)?.stamp ?? 0n) / 1_000_000n)
       this.#open()
     } catch (error) {
+      // The first line that is written tries again, and reports the failure.
+      if (isDiskFailure(error)) return
       throw new MusterError('LOG_FILE', `cannot write the log file ${options.path}: ${errorMessage(error)}`, {
         hint: 'set log_file to a path that this user can write to',
         cause: error,
@@ -62,8 +66,10 @@ export class LogFile {
       const bytes = Buffer.from(line)
       for (let at = 0; at < bytes.length;) at += writeSync(this.#descriptor ?? -1, bytes, at)
       this.#bytes += bytes.length
+      if (this.#failing) recordWrite(this.#options.path, undefined)
       this.#failing = false
     } catch (error) {
+      recordWrite(this.#options.path, error)
       if (!this.#failing) this.#onError(`cannot write the log file ${this.#options.path}: ${errorMessage(error)}`)
       this.#failing = true
     }
@@ -82,8 +88,14 @@ export class LogFile {
     )
   }
 
+  #createFolder(): void {
+    ensureFolder(this.#folder)
+    this.#hasCreatedFolder = true
+  }
+
   #rotate(): void {
     this.close()
+    if (!this.#hasCreatedFolder) this.#createFolder()
     this.#prune()
     this.#open()
   }

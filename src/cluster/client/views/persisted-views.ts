@@ -7,6 +7,7 @@ import { pause } from '../../../lib/async/pause.js'
 import { TokenBucket } from '../../../lib/async/token-bucket.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { replaceFile } from '../../../lib/fs/durable-files.js'
+import { recorded } from '../../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { RemoteTokenResolver } from '../token-resolver.js'
@@ -139,7 +140,8 @@ export class PersistedViews {
     const hasViews = [...this.#deps.views().values()].some(({ store }) => store.size > 0)
     this.#written = { version, at: now, nextAt: now }
     try {
-      if (content === undefined || (!hasViews && content.token === undefined)) await rm(this.#file, { force: true })
+      if (content === undefined || (!hasViews && content.token === undefined))
+        await recorded(this.#file, () => rm(this.#file, { force: true }))
       else {
         const text = await encodeViewsFile(content)
         this.#written.nextAt += text.length / bytesPerMs
