@@ -48,6 +48,8 @@ export interface AgentDependencies {
   readonly acl?: AgentAcl | undefined
   /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
   readonly target: SyncTarget
+  /** Set on a single server. Resolves with whether its store cannot commit. */
+  readonly isStoreFailing?: (() => Promise<boolean>) | undefined
   readonly tokens: AgentEntryTokens
   readonly membership: Membership
   readonly createRunner: (deps: Omit<RunnerDependencies, 'tls'>) => CheckRunner

@@ -34,6 +34,7 @@ import type { ClientWrites } from './sources/files/override-guard.js'
 import type { ReloadScope } from './sources/files/reload.js'
 import type { SourceStatus } from './sources/source.js'
 import { allChecks, isSingleServer } from '../config/index.js'
+import { firstSync } from './sync/first-sync.js'
 import type { Cause } from '../model/changes.js'
 import type { CheckListing } from '../model/observed-check.js'
 
@@ -196,7 +197,7 @@ export class Agent implements AgentApi {
     const tagsKnown = tagChecks.start(restored.statuses, clock.now())
     states.discardPersisted()
     this.#phase = 'syncing'
-    const synced = sync.start().then(() => {
+    const synced = firstSync(sync, this.#deps.isStoreFailing).then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
       void waitAtMost(clock, maxSettleMs, tagsKnown)
         .then(() => sync.pushed())

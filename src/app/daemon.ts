@@ -213,6 +213,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     watchNode: role.watchNode ?? watchCatalogNode(catalog),
     acl: callers && { callerOf: secret => callers.of(secret), catalog: settings.server ? catalog : undefined },
     target: role.syncTarget,
+    isStoreFailing: role.isStoreFailing,
     tokens,
     membership,
     createRunner: runnerDeps => {

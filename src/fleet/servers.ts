@@ -36,7 +36,9 @@ function statusOf({ catalog, responses }: FleetFacts, id: string): UnhealthyServ
   if (member?.state === 'failed') return 'failed'
   if (!responses.has(id)) return member?.absence?.reason === 'restarting' ? 'restarting' : 'unresponsive'
   const own = responses.get(id)?.reports.find(held => held.id === id)
-  return own?.report.problems.some(({ code }) => code === 'no-leader') === true ? 'no-leader' : undefined
+  const codes = own?.report.problems.map(({ code }) => code) ?? []
+  if (codes.includes('store-unwritable')) return 'store-unwritable'
+  return codes.includes('no-leader') ? 'no-leader' : undefined
 }
 
 /** Like the metric of a snapshot's age, this requires agent:read on the server. */

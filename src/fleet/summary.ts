@@ -34,6 +34,7 @@ const serverTexts: Readonly<Record<UnhealthyServer['Status'], string>> = {
   'restarting': 'stopped for a restart',
   'unresponsive': 'does not respond',
   'no-leader': 'has no leader',
+  'store-unwritable': 'cannot write to its store',
 }
 
 function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy }, Time }: StatusParts): string {

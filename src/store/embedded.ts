@@ -38,7 +38,7 @@ export interface StorageEngine {
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void>
-  /** Returns the error that currently blocks all writes, if any. */
+  /** Returns the error that currently blocks all writes, or else that of the last write if it has failed. */
   writeError(): MusterError | undefined
   close(): Promise<void>
 }
@@ -128,6 +128,11 @@ export class EmbeddedStore implements Store {
   /** Linearizable read barrier. Returns the current revision immediately, since no other process writes here. */
   barrier(): Promise<Revision> {
     return this.#closing === undefined ? Promise.resolve(this.#hub.revision) : Promise.reject(storeClosed())
+  }
+
+  /** Runs a task of the engine while no write or load is in progress. Rejects with STORE_CLOSED after close. */
+  betweenWrites(task: () => Promise<void>): Promise<void> {
+    return this.#batches.between(task)
   }
 
   skipTo(revision: Revision): void {

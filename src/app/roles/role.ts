@@ -122,6 +122,8 @@ export interface AgentRole {
   readonly readiness: ReadinessSource
   /** A single server's catalog is available immediately, so startup waits until the agent is ready. */
   readonly isSingleServer: boolean
+  /** Set on a single server. Resolves with whether its store cannot commit. */
+  readonly isStoreFailing?: (() => Promise<boolean>) | undefined
   /**
    * Joins the cluster.
    * @throws MusterError if that fails and the agent must exit

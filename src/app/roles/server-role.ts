@@ -50,6 +50,7 @@ import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { failoverDatacenters, hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
+import { writeAtStart } from './write-at-start.js'
 import { openFleet } from './server-fleet.js'
 import { readProblemReport, readRevisions, ReportTable, revisionChange } from '../../fleet/index.js'
 
@@ -64,13 +65,14 @@ export interface ServerBackend {
   readonly leaderTasks?: readonly LeaderTask[]
   readonly lastContact?: () => number
   readonly readiness: ReadinessSource
+  readonly isStoreFailing?: AgentRole['isStoreFailing']
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
 export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const { settings, nodeId, rpc, tokens, clock, random, log, metrics, problems, closers } = deps
   const { acl, datacenter } = settings
-  const { catalog, changeLog, store, lastContact = () => 0 } = backend
+  const { catalog, changeLog, store, isStoreFailing, lastContact = () => 0 } = backend
   const isSingleServer = store === 'single-server'
   // Only servers decide that something has failed, so only they need to know whether they were stalled.
   const stalls = new StallClock(clock)
@@ -113,6 +115,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
     expect: settings.bootstrapExpect,
     store,
+    isStoreFailing,
     catalog,
     calls: rpc,
     probeKey,
@@ -214,6 +217,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: isSingleServer,
     isSingleServer,
+    isStoreFailing,
     forward: {
       datacenter: name => wan.route(name),
       owner,
@@ -246,7 +250,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       await backend.start()
       await clusterId.start()
       if (acl.enabled) startPublishingInitialToken(deps, catalog)
-      if (isSingleServer) await membership.start().then(registered.resolve)
+      if (isSingleServer) await writeAtStart(deps, () => membership.start()).then(registered.resolve)
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()

@@ -10,6 +10,7 @@ import { logUnreadableEntry } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
 import type { ServerBackend } from './server-role.js'
 import { openChangeLog } from './server-change-log.js'
+import { writeAtStart } from './write-at-start.js'
 
 export async function singleServerBackend(deps: RoleDeps, store: Store): Promise<ServerBackend> {
   const { settings, clock, log, closers } = deps
@@ -17,12 +18,14 @@ export async function singleServerBackend(deps: RoleDeps, store: Store): Promise
   closers.add('catalog', () => {
     catalog.close()
   })
+  const readiness = singleServerReadiness(store)
   return {
     store: 'single-server',
     catalog,
     changeLog: openChangeLog(deps, catalog),
-    readiness: singleServerReadiness(store),
-    start: () => initializeServerAcls({ settings, load: deps.load, catalog, clock, log }),
+    readiness,
+    isStoreFailing: async () => !(await readiness.readiness()).writable,
+    start: () => writeAtStart(deps, () => initializeServerAcls({ settings, load: deps.load, catalog, clock, log })),
   }
 }
 
@@ -64,7 +67,7 @@ const singleServerReadiness = (store: Store): ReadinessSource => ({
         writable: false,
         serving: true,
         reason: `the store is not writable: ${reason}`,
-        hint: 'free up space on its disk, or restore the data directory; see the log for details',
+        hint: 'free up space on its disk, make the disk writable, or restore the data directory; "muster doctor" has details',
         reachable: [],
       }) as const
     try {

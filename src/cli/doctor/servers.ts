@@ -21,7 +21,8 @@ export async function examineServers({ client, isReachable }: AgentContext): Pro
     .catch(() => undefined)
   const { Servers, Summary } = fieldsOf(status)
   const { Unhealthy, FailureTolerance } = fieldsOf(Servers)
-  const unhealthy = objectsOf(Unhealthy)
+  // A store that cannot commit is a problem of its server, which has the remedy.
+  const unhealthy = objectsOf(Unhealthy).filter(({ Status }) => Status !== 'store-unwritable')
   if (unhealthy.length === 0) return []
   const areAllRunning = unhealthy.every(({ Status }) => Status === 'no-leader')
   const remedy = remedies[areAllRunning ? 'running' : Number(FailureTolerance) < 0 ? 'majority' : 'minority']

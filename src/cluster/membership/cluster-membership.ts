@@ -108,6 +108,7 @@ export class ClusterMembership implements Membership {
         configuration: catalogAutopilotStore(catalog, options.autopilot),
         leader: () => this.leader(),
         since: clock.now(),
+        isStoreFailing: options.isStoreFailing,
         servers: () => this.#lists.servers(),
       })
     this.#forwardRenewals()

@@ -22,6 +22,8 @@ export interface NoRaftOperatorDeps {
   readonly leader: () => string
   /** When this server started, in wall-clock milliseconds. */
   readonly since: number
+  /** Set on a single server. Resolves with whether its store cannot commit. */
+  readonly isStoreFailing?: (() => Promise<boolean>) | undefined
 }
 
 /**
@@ -84,6 +86,7 @@ export class NoRaftOperator implements ClusterOperator {
   }> {
     if (!stale) await this.#deps.catalog.barrier()
     const { catalog, since, leader } = this.#deps
+    const isStoreFailing = (await this.#deps.isStoreFailing?.()) === true
     const servers = this.#deps.servers().map(({ info, status }): ServerHealth => ({
       id: info.id,
       name: info.name,
@@ -95,7 +98,7 @@ export class NoRaftOperator implements ClusterOperator {
       lastContact: 0,
       lastTerm: 1,
       lastIndex: catalog.revision,
-      healthy: status === 'alive',
+      healthy: status === 'alive' && !isStoreFailing,
       stableSince: since,
     }))
     return {

@@ -2,7 +2,7 @@ import { statfsSync } from 'node:fs'
 import { diskMargin } from '../../lib/fs/disk-margin.js'
 import { WriteQuota } from '../write-quota.js'
 import { noRoom } from './errors.js'
-import type { Database } from './format.js'
+import type { DatabaseHandle } from './handle.js'
 
 /** The fields of `getStats()` that the package's types omit. */
 interface PageCounts {
@@ -17,14 +17,14 @@ interface PageCounts {
  * An LMDB store grows until its disk is full, so its quota is the disk less a margin. The file never shrinks, so
  * its free pages count as available.
  */
-export function diskQuota(database: Database, directory: string): WriteQuota {
+export function diskQuota(handle: Pick<DatabaseHandle, 'database'>, directory: string): WriteQuota {
   const margin = diskMargin(statfsSync(directory))
   return new WriteQuota({
     reserve: margin / 4,
     error: () => noRoom(directory, 'the remaining space on its disk is reserved for health checks'),
     measure: () => {
       try {
-        return freeDiskBytes(directory) + freeFileBytes(database.getStats() as PageCounts) - margin
+        return freeDiskBytes(directory) + freeFileBytes(handle.database.getStats() as PageCounts) - margin
       } catch {
         // The store reports a missing directory or a closed database itself, at the write.
         return Infinity

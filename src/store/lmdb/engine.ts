@@ -1,6 +1,7 @@
-import { ABORT, IF_EXISTS } from 'lmdb'
+import { IF_EXISTS } from 'lmdb'
 import type { Clock, Timer } from '../../lib/async/clock.js'
-import type { MusterError } from '../../lib/errors.js'
+import { MusterError } from '../../lib/errors.js'
+import { recordWrite } from '../../lib/fs/failed-writes.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { FinalState } from '../evaluate-batch.js'
 import type { StorageEngine } from '../embedded.js'
@@ -8,6 +9,7 @@ import { compareText } from '../../lib/text/text-order.js'
 import { causeOfRejection, fileMovedError, fileMovedCode, isIoError, writeFailed } from './errors.js'
 import { fileMovedReason, probeFileGrowth, type DataFileIdentity } from './file.js'
 import { claimKey, damagedRecord, ownerKey, type Database } from './format.js'
+import type { DatabaseHandle } from './handle.js'
 import {
   decodeRecord,
   directKeyRange,
@@ -18,21 +20,26 @@ import {
   recordModified,
   revisionKey,
 } from './record.js'
-import { lockedError, parseOwner, releaseOwner, type Owner } from './owner.js'
+import { lockedError, parseOwner } from './owner.js'
 import type { StoreEntry, LeaseId, Revision } from '../store.js'
 
 /**
- * How often to check that the data file is still in place, in milliseconds. Writes check too, but there may be none.
+ * How often to check that the data file is still in place, and whether a disk that has failed accepts writes again, in
+ * milliseconds. Writes check both too, but there may be none.
  */
 const fileCheckIntervalMs = 5_000
 
 export interface LmdbEngineDeps {
-  readonly database: Database
+  readonly handle: DatabaseHandle
+  /** Why the ownership of the database could not be written at the start; undefined if it was. */
+  readonly diskError: unknown
+  /** The revision at the start. */
+  readonly revision: Revision
+  /** Runs a task while no write or load is in progress. */
+  readonly betweenWrites: (task: () => Promise<void>) => Promise<void>
   readonly directory: string
   /** Identifies the open data file. */
   readonly identity: DataFileIdentity
-  /** This process, as recorded in the database. */
-  readonly owner: Owner
   /** Called after the files are closed. */
   readonly onClosed: () => void
   /** Called when writes start failing, and with undefined when they succeed again. */
@@ -52,18 +59,28 @@ class LmdbEngine implements StorageEngine {
   #failure: MusterError | undefined
   /** The error last passed to `report`; undefined once the recovery was reported. */
   #reported: MusterError | undefined
-  /** Whether the last write failed. */
-  #isFailing = false
+  /** Set while the last write has failed. */
+  #lastError: MusterError | undefined
+  /** The last revision that was written. */
+  #revision: Revision
+  #isProbing = false
   #timer: Timer | undefined
 
   constructor(deps: LmdbEngineDeps) {
     this.#deps = deps
-    this.#claimKey = claimKey(deps.owner.token)
+    this.#claimKey = claimKey(deps.handle.owner.token)
+    this.#revision = deps.revision
+    if (deps.diskError !== undefined) this.#reportFailure(this.#toWriteError(deps.diskError, 0))
     this.#scheduleCheck()
   }
 
-  /** Returns the error that blocks all writes now, if any: a permanent failure, or a moved or replaced data file. */
   writeError(): MusterError | undefined {
+    // A data file that is back needs no write as proof.
+    return this.#blockingError() ?? (this.#lastError?.code === fileMovedCode ? undefined : this.#lastError)
+  }
+
+  /** Returns the error that blocks all writes now, if any: a permanent failure, or a moved or replaced data file. */
+  #blockingError(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
     const { directory, identity } = this.#deps
     const reason = fileMovedReason(identity)
@@ -88,9 +105,11 @@ class LmdbEngine implements StorageEngine {
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
     // Writes to a moved or replaced file would be lost, so reject them until it is back.
-    const failure = this.writeError()
+    const failure = this.#blockingError()
     if (failure !== undefined) throw this.#reportFailure(failure)
-    const { database } = this.#deps
+    const { handle, directory } = this.#deps
+    if (!handle.isOwned) await this.#acquire()
+    const { database } = handle
     const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
     for (const [key, final] of finalStates) {
       const databaseKey = entryKey(key)
@@ -118,27 +137,39 @@ class LmdbEngine implements StorageEngine {
       )
     }
     if (!isOwned) throw this.#reportFailure(this.#ownershipLost())
-    this.#isFailing = false
+    this.#revision = revision
+    if (this.#lastError !== undefined) recordWrite(directory, undefined)
+    this.#lastError = undefined
   }
 
   async close(): Promise<void> {
-    const { database, owner, onClosed } = this.#deps
+    const { handle, onClosed } = this.#deps
+    const { database } = handle
     this.#timer?.cancel()
     try {
-      database.transactionSync(() => {
-        if (database.removeSync(this.#claimKey)) database.removeSync(ownerKey)
-      })
+      if (handle.isOwned)
+        database.transactionSync(() => {
+          if (database.removeSync(this.#claimKey)) database.removeSync(ownerKey)
+        })
     } catch {
       // Ignore a full disk: the record then names a dead process, which counts as unlocked.
     }
-    await database.close()
+    await handle.close()
     onClosed()
-    releaseOwner(owner)
+  }
+
+  async #acquire(): Promise<void> {
+    try {
+      await this.#deps.handle.acquire(this.#revision)
+    } catch (error) {
+      if (error instanceof MusterError) this.#failure = error
+      throw this.#reportFailure(this.#failure ?? this.#toWriteError(error, 0))
+    }
   }
 
   *#read(range: typeof directKeyRange, modifiedAfter: number): Iterable<StoreEntry> {
-    const { database, directory } = this.#deps
-    for (const { key: databaseKey, value: bytes } of database.getRange(range)) {
+    const { handle, directory } = this.#deps
+    for (const { key: databaseKey, value: bytes } of handle.database.getRange(range)) {
       if (recordModified(bytes) <= modifiedAfter) continue
       const record = decodeRecord(databaseKey, bytes)
       if (record === undefined) throw damagedRecord(directory, databaseKey)
@@ -147,18 +178,19 @@ class LmdbEngine implements StorageEngine {
     }
   }
 
-  /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
+  /** Returns the error for a failed write of about `bytes` bytes, and checks whether LMDB can go on. */
   #toWriteError(cause: unknown, bytes: number): MusterError {
-    const { database, directory } = this.#deps
+    const { handle, directory } = this.#deps
     const error = writeFailed(
       directory,
       isIoError(cause) ? (probeFileGrowth(directory, 2 * bytes + probeBytes) ?? cause) : cause,
     )
     try {
-      // LMDB rejects all transactions after a failed write of its meta pages.
-      database.transactionSync(() => ABORT)
+      // After a failed write of a meta page, LMDB rejects all transactions. A read then throws, but a write would hang.
+      handle.database.resetReadTxn()
+      handle.database.get(revisionKey)
     } catch {
-      this.#failure = error
+      handle.requireReopen()
     }
     return error
   }
@@ -168,7 +200,8 @@ class LmdbEngine implements StorageEngine {
    * writers would destroy each other's revisions, so the first one stops.
    */
   #ownershipLost(): MusterError {
-    const { database, directory, owner } = this.#deps
+    const { handle, directory } = this.#deps
+    const { database, owner } = handle
     this.#failure = lockedError(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
     return this.#failure
   }
@@ -177,7 +210,8 @@ class LmdbEngine implements StorageEngine {
   #reportFailure(failure: MusterError): MusterError {
     if (failure.message !== this.#reported?.message) this.#deps.report(failure)
     this.#reported = failure
-    this.#isFailing = true
+    this.#lastError = failure
+    recordWrite(this.#deps.directory, failure)
     return failure
   }
 
@@ -187,14 +221,31 @@ class LmdbEngine implements StorageEngine {
    */
   #scheduleCheck(): void {
     this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {
-      const failure = this.writeError()
+      const failure = this.#blockingError()
       if (failure !== undefined) this.#reportFailure(failure)
-      else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === fileMovedCode)) {
+      else if (this.#reported !== undefined && this.writeError() === undefined) {
         this.#reported = undefined
+        this.#lastError = undefined
+        recordWrite(this.#deps.directory, undefined)
         this.#deps.report(undefined)
-      }
+      } else if (this.#lastError !== undefined) void this.#probe()
       this.#scheduleCheck()
     })
+  }
+
+  /** Repeats the write of the current revision, so that an idle store notices that its disk works again. */
+  async #probe(): Promise<void> {
+    if (this.#isProbing) return
+    this.#isProbing = true
+    const write = async (): Promise<void> => {
+      // So small a write may fit into the free pages of the data file while the disk is still full.
+      if (this.#lastError?.code === 'STORE_FULL' && probeFileGrowth(this.#deps.directory, probeBytes) !== undefined)
+        return
+      await this.write(new Map(), this.#revision, () => undefined)
+    }
+    // `write` reports its failure.
+    await this.#deps.betweenWrites(write).catch(() => undefined)
+    this.#isProbing = false
   }
 }
 

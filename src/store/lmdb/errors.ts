@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { isDiskFailure, writeRemedy } from '../../lib/fs/failed-writes.js'
 import { platform } from '../../lib/platform/index.js'
 
 /*
@@ -19,6 +20,10 @@ const codeOf = (error: unknown): unknown =>
 
 /** Whether the error is EIO, which LMDB also returns for a partial write. */
 export const isIoError = (error: unknown): boolean => codeOf(error) === 5
+
+/** Whether the disk is full, read-only (30 is EROFS) or broken. */
+export const isDiskError = (error: unknown): boolean =>
+  fullCodes.has(codeOf(error)) || isIoError(error) || codeOf(error) === 30 || isDiskFailure(error)
 
 /**
  * Returns the cause of a rejected LMDB write. The package rejects with a generic message and puts the cause in a
@@ -43,11 +48,13 @@ export const noRoom = (directory: string, reason: string, cause?: unknown): Must
 
 /** Converts a write error to STORE_FULL (later writes may succeed) or STORE_FAILED. */
 export function writeFailed(directory: string, cause: unknown): MusterError {
-  if (fullCodes.has(codeOf(cause))) return noRoom(directory, errorMessage(cause), cause)
-  return new MusterError('STORE_FAILED', `writing to the store in ${directory} failed: ${errorMessage(cause)}`, {
+  // The details of the page differ for each attempt, which would make one failure look like many.
+  const reason = errorMessage(cause).replace(/: Attempting to write page.*/, '')
+  if (fullCodes.has(codeOf(cause))) return noRoom(directory, reason, cause)
+  return new MusterError('STORE_FAILED', `writing to the store in ${directory} failed: ${reason}`, {
     status: 503,
     cause,
-    hint: 'check the disk and the kernel log; acknowledged writes are safe',
+    hint: 'check the disk and the kernel log, and that the file system is mounted read-write; acknowledged writes are safe, and writes resume automatically',
   })
 }
 
@@ -61,6 +68,14 @@ export function openFailed(directory: string, cause: unknown): MusterError {
     cause,
     hint: `${directory} must be a directory that the agent's user can write to`,
   })
+}
+
+/** Without its lock file, LMDB could not keep a second process from overwriting the pages that this one reads. */
+export function lockFileError(file: string, cause: unknown): MusterError {
+  const isFull = fullCodes.has(codeOf(cause))
+  const message = `cannot write ${file}, the lock file of the store: ${errorMessage(cause)}`
+  const hint = `${isFull ? 'free space on that disk' : writeRemedy(cause)}, and start the agent again; no data was lost`
+  return new MusterError(isFull ? 'STORE_FULL' : 'STORE_FAILED', message, { cause, hint })
 }
 
 /** The store's files exist but are corrupt. */

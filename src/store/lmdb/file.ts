@@ -1,5 +1,7 @@
 import {
+  accessSync,
   closeSync,
+  constants,
   existsSync,
   fstatSync,
   ftruncateSync,
@@ -17,6 +19,7 @@ import { join } from 'node:path'
 import { flushFolderSync, removeTemporaries } from '../../lib/fs/durable-files.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { kindOf } from '../../lib/fs/small-files.js'
+import { lockFileError } from './errors.js'
 
 /*
  * Creates and checks the files in an LMDB store's directory.
@@ -102,17 +105,35 @@ const lockFileBytes = 64 * 1024
 
 /**
  * LMDB extends its lock file and writes to it through a memory map, which kills the process on a full disk. Checks for
- * space first if the file does not exist yet.
- * @throws the system error if there is no space
+ * space first, unless the file already has a block. On a read-only disk, LMDB needs no lock file.
+ * @throws MusterError STORE_FULL or STORE_FAILED
  */
-export function assertSpaceForLockFile(directory: string): void {
-  if (existsSync(lockFile(directory))) return
+export function assertLockFileWritable(directory: string): void {
   const probe = join(directory, 'room.tmp')
+  const file = statSync(lockFile(directory), { throwIfNoEntry: false })
   try {
-    writeFileSync(probe, Buffer.alloc(lockFileBytes), { mode: 0o600, flush: true })
-  } finally {
-    rmSync(probe, { force: true })
+    accessSync(file === undefined ? directory : lockFile(directory), constants.W_OK)
+    if (file !== undefined && file.blocks > 0) return
+    try {
+      writeFileSync(probe, Buffer.alloc(lockFileBytes), { mode: 0o600, flush: true })
+    } finally {
+      rmSync(probe, { force: true })
+    }
+  } catch (error) {
+    if (errorCode(error) !== 'EROFS' || !hasDataFile(directory)) throw lockFileError(lockFile(directory), error)
   }
+}
+
+/** Returns the system error if a file of the store is on a read-only file system. */
+export function readOnlyError(directory: string): Error | undefined {
+  for (const file of [lockFile(directory), dataFile(directory)]) {
+    try {
+      accessSync(file, constants.W_OK)
+    } catch (error) {
+      if (error instanceof Error && errorCode(error) === 'EROFS') return error
+    }
+  }
+  return undefined
 }
 
 /**
@@ -144,7 +165,15 @@ export function probeFileGrowth(directory: string, bytes: number): unknown {
   } catch (error) {
     return error
   } finally {
-    ftruncateSync(file, size)
-    closeSync(file)
+    truncateAndClose(file, size)
   }
+}
+
+function truncateAndClose(file: number, size: number): void {
+  try {
+    ftruncateSync(file, size)
+  } catch {
+    // LMDB ignores the bytes beyond its pages.
+  }
+  closeSync(file)
 }

@@ -8,15 +8,13 @@ import { forEachInSlices } from '../../lib/async/in-slices.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { MusterError } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
-import { hideFromChildren } from '../../lib/process/spawn.js'
 import { EmbeddedStore, type EmbeddedOptions, type OpenedEngine } from '../embedded.js'
 import type { KeyState } from '../evaluate-batch.js'
-import { inheritableDescriptors } from './descriptors.js'
 import { diskQuota } from './disk-quota.js'
-import { lmdbEngine } from './engine.js'
+import { lmdbEngine, type LmdbEngineDeps } from './engine.js'
 import { corrupt, openFailed } from './errors.js'
 import {
-  assertSpaceForLockFile,
+  assertLockFileWritable,
   padTruncatedFile,
   dataFileIdentity,
   storeFilesError,
@@ -26,29 +24,11 @@ import {
   removeTemporaryFiles,
   temporarySuffix,
 } from './file.js'
-import {
-  damagedRecord,
-  dropDamagedFile,
-  hasPreviousFormat,
-  initializeStore,
-  ownerKey,
-  putOwner,
-  recordName,
-  revisionOf,
-  type Database,
-} from './format.js'
+import { damagedRecord, dropDamagedFile, initializeStore, recordName, revisionOf, type Database } from './format.js'
+import { DatabaseHandle } from './handle.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
-import {
-  createOwner,
-  isOwnerAlive,
-  lockDirectory,
-  lockedError,
-  parseOwner,
-  releaseOwner,
-  systemProcesses,
-  type Owner,
-} from './owner.js'
+import { lockDirectory } from './owner.js'
 import type { LeaseId, Store } from '../store.js'
 
 /** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
@@ -68,35 +48,40 @@ export interface LmdbOptions extends EmbeddedOptions {
 /**
  * Opens a durable store in a local directory, for one agent at a time. Concurrent commits share one LMDB transaction
  * and are acknowledged after it is flushed to disk. The store takes ownership of committed values; the caller must not
- * modify them.
+ * modify them. On a disk that is full or read-only, an existing store opens, and accepts writes once the disk does.
  * @throws MusterError STORE_LOCKED with the process that has the directory open, STORE_FORMAT if another program or a
  * newer version wrote it, STORE_FULL, or STORE_FAILED if it is damaged or cannot be opened
  */
 export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   const { directory } = options
-  let database: Database | undefined
-  let owner: Owner | undefined
-  let restoreInheritance: (() => void) | undefined
+  const mapSize = options.mapSize ?? defaultMapSize
+  let handle: DatabaseHandle | undefined
   let unlock: (() => void) | undefined
-  const release = (): void => {
-    restoreInheritance?.()
-    unlock?.()
-  }
   try {
     ensureFolder(directory, 0o700)
     unlock = lockDirectory(directory)
     await prepareFiles(directory)
-    database = openDatabase(directory, options.mapSize ?? defaultMapSize)
-    restoreInheritance = hideFromChildren(inheritableDescriptors(directory))
-    const ownership = takeOwnership(database, directory, unlock !== undefined)
-    owner = ownership.owner
-    removeTemporaryFiles(directory)
-    if (ownership.needsMigration) migrateFormat1(database, directory)
-    return new EmbeddedStore(await readAll(database, options, owner, release), options)
+    handle = new DatabaseHandle({
+      directory,
+      open: mode => openDatabase(directory, mapSize, mode === 'read-only'),
+      holdsLock: unlock !== undefined,
+    })
+    const { needsMigration, diskError } = handle.acquireAtStart()
+    if (handle.isOwned) removeTemporaryFiles(directory)
+    if (needsMigration) migrateFormat1(handle.database, directory)
+    const store: EmbeddedStore = new EmbeddedStore(
+      await readAll(options, {
+        handle,
+        diskError,
+        onClosed: () => unlock?.(),
+        betweenWrites: task => store.betweenWrites(task),
+      }),
+      options,
+    )
+    return store
   } catch (error) {
-    if (owner !== undefined) releaseOwner(owner)
-    await database?.close()
-    release()
+    await handle?.close()
+    unlock?.()
     throw openFailed(directory, error)
   }
 }
@@ -105,7 +90,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
 async function prepareFiles(directory: string): Promise<void> {
   const error = storeFilesError(directory)
   if (error !== undefined) throw corrupt(directory, error)
-  assertSpaceForLockFile(directory)
+  assertLockFileWritable(directory)
   if (!hasDataFile(directory)) return create(directory)
   const damage = await findDamage(directory)
   if (damage !== undefined) throw corrupt(directory, damage)
@@ -130,7 +115,7 @@ async function create(directory: string): Promise<void> {
 /** Writes even the smallest batch immediately. The package documents this option, but its types omit it. */
 const untypedOptions = { txnStartThreshold: 1 }
 
-function openDatabase(directory: string, mapSize: number): Database {
+function openDatabase(directory: string, mapSize: number, readOnly = false): Database {
   const database: Database = open({
     path: directory,
     // Without this, lmdb treats a directory with a dot in its name as a file.
@@ -139,6 +124,7 @@ function openDatabase(directory: string, mapSize: number): Database {
     keyEncoding: 'binary',
     mapSize,
     pageSize,
+    readOnly,
     // Makes a commit durable when it is acknowledged, and makes a failed flush fail the commit.
     overlappingSync: false,
     // The store already batches writes. lmdb's own batching leaves an unhandleable rejection when a write fails.
@@ -149,41 +135,17 @@ function openDatabase(directory: string, mapSize: number): Database {
   return database
 }
 
-/**
- * Takes ownership of the directory in a write transaction, which LMDB grants to one process at a time. Replaces an
- * owner that is dead or was an earlier process with the same PID. Also returns whether the records have the previous
- * format.
- * @param holdsLock the result of `lockDirectory` proves that any recorded owner is dead
- */
-function takeOwnership(
-  database: Database,
-  directory: string,
-  holdsLock: boolean,
-): { readonly owner: Owner; readonly needsMigration: boolean } {
-  const owner = createOwner(systemProcesses)
-  let needsMigration = false
-  try {
-    database.transactionSync(() => {
-      needsMigration = hasPreviousFormat(database, directory)
-      const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
-      if (!holdsLock && holder !== undefined && isOwnerAlive(holder, systemProcesses))
-        throw lockedError(directory, holder)
-      putOwner(database, owner)
-    })
-  } catch (error) {
-    releaseOwner(owner)
-    throw error
-  }
-  return { owner, needsMigration }
-}
-
 /** Validates every record, and returns the engine with the keys and leases that it holds. */
 async function readAll(
-  database: Database,
   options: LmdbOptions,
-  owner: Owner,
-  onClosed: () => void,
+  {
+    handle,
+    diskError,
+    onClosed,
+    betweenWrites,
+  }: Pick<LmdbEngineDeps, 'handle' | 'diskError' | 'onClosed' | 'betweenWrites'>,
 ): Promise<OpenedEngine> {
+  const { database } = handle
   const { directory, report = () => undefined, clock = systemClock } = options
   const currentRevision = revisionOf(database, directory)
   const keys = new Map<string, KeyState>()
@@ -201,10 +163,12 @@ async function readAll(
   })
   dropDamaged(database, options, damaged)
   const engine = lmdbEngine({
-    database,
+    handle,
+    diskError,
+    revision: currentRevision,
+    betweenWrites,
     directory,
     identity: dataFileIdentity(directory),
-    owner,
     onClosed: () => {
       onClosed()
       markClosed(directory)
@@ -212,7 +176,7 @@ async function readAll(
     report,
     clock,
   })
-  return { engine, revision: currentRevision, keys, leases, quota: diskQuota(database, directory) }
+  return { engine, revision: currentRevision, keys, leases, quota: diskQuota(handle, directory) }
 }
 
 /**

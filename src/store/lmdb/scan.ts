@@ -6,6 +6,7 @@ import { statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { removeFileSync } from '../../lib/fs/durable-files.js'
+import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { runProcess } from '../../lib/process/process.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { platform } from '../../lib/platform/index.js'
@@ -58,7 +59,10 @@ export function markClosed(directory: string): void {
  */
 export async function findDamage(directory: string): Promise<string | undefined> {
   const wasClosed = readSmallFile(cleanCloseFile(directory)) === fingerprint(directory)
-  removeFileSync(cleanCloseFile(directory))
+  // If the disk fails, the record stays. The first write to the data file makes it outdated.
+  writeOrRetry(cleanCloseFile(directory), () => {
+    removeFileSync(cleanCloseFile(directory))
+  })
   if (wasClosed) return undefined
   const lmdb = createRequire(import.meta.url).resolve('lmdb')
   const { outcome, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory], {

@@ -161,7 +161,7 @@ void t.test('on a full disk, LMDB commits fail atomically, nothing is lost, and 
     codes: ['STORE_FULL'],
     hints: [/free space/],
     same: true,
-    writable: true,
+    writable: false,
   })
   t.equal((found.reports as readonly unknown[]).length, 1, 'the error is reported once')
   t.ok(Number(found.acknowledged) > 100)

@@ -1,23 +1,9 @@
-import fs from 'node:fs'
-import path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../support/cluster.js'
-import { mountSmallDisk } from '../../support/small-disk.js'
+import { fillDisk, mountSmallDisk } from '../../support/small-disk.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import { rawValue } from './raw-value.js'
-
-/** Writes to a file until the disk is full, even with concurrent writers. */
-function fill(file: string): void {
-  const descriptor = fs.openSync(file, 'w')
-  try {
-    for (const block = Buffer.alloc(65_536); ;) fs.writeSync(descriptor, block)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
-  } finally {
-    fs.closeSync(descriptor)
-  }
-}
 
 t.test("writes continue while one server's disk is full, and that server recovers once there is space", async t => {
   const disk = temporaryDirectory(t)
@@ -26,15 +12,14 @@ t.test("writes continue while one server's disk is full, and that server recover
   const [healthy, , full] = cluster.servers
   if (healthy === undefined || full === undefined) throw new Error('no servers')
   await full.put('/v1/kv/before', '1')
-  const ballast = path.join(disk, 'ballast')
-  fill(ballast)
+  const free = fillDisk(disk)
   // Write enough to use up the space that etcd has preallocated for its log.
   const value = 'x'.repeat(400_000)
   for (let i = 0; i < 200; i++)
     await until('the write succeeds', async () => (await healthy.put(`/v1/kv/big/${i % 20}`, value)) === 'true')
   t.equal(await (await healthy.api('/v1/kv/before?raw&consistent')).text(), '1')
   t.ok(full.running, 'the agent still runs')
-  fs.rmSync(ballast)
+  free()
   await until(
     'the server with the full disk writes and reads again',
     async () => (await full.put('/v1/kv/after', '2')) === 'true' && (await rawValue(full, 'after')) === '2',
