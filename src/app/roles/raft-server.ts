@@ -18,6 +18,7 @@ import { Fullness, openSharedStore, sharedPeers } from './shared-store.js'
 import { openChangeLog } from './server-change-log.js'
 import { startHashComparison } from './server-hashes.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
+import { failedWritesIn } from '../../lib/fs/failed-writes.js'
 
 /** The store waits for its last writes. Without a quorum, they end only when they time out or etcd stops. */
 const storeCloseTimeoutMs = 2000
@@ -111,6 +112,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     loaded: catalog.loaded,
     isQuotaExhausted: fullness.isFull,
     isDiskFull: () => isDiskLow(settings.dataDir),
+    isDiskFailing: () => process.state !== 'running' && failedWritesIn(path.join(settings.dataDir, 'etcd')).length > 0,
     failures: () => withKeyringOverride([...formation.failures(), ...rpc.rejections.list()], deps),
     lookupFailures: targets.autoJoin?.failures ?? [],
     now: clock.now(),

@@ -19,12 +19,19 @@ export class ServerCalls {
     this.#catalog = catalog
   }
 
-  handle(method: string, handler: (request: MessageReader) => Promise<object> | object): void {
+  /** @param servesUnloaded whether to respond before the catalog is loaded; the persisted cluster key then applies */
+  handle(
+    method: string,
+    handler: (request: MessageReader) => Promise<object> | object,
+    servesUnloaded = (): boolean => false,
+  ): void {
     const { settings, nodeId, rpc } = this.#deps
     rpc.server.handle(method, serversOnly, async (body, { isServer }) => {
       const request = new MessageReader(body, `a call of ${method}`)
       // Until the cluster key exists, every caller counts as a server.
-      const canVerify = this.#catalog.loaded && (!settings.acl.enabled || Boolean(this.#catalog.clusterKey.get()))
+      const { loaded } = this.#catalog
+      const hasKey = loaded ? Boolean(this.#catalog.clusterKey.get()) : rpc.key.isKnown
+      const canVerify = (loaded || servesUnloaded()) && (!settings.acl.enabled || hasKey)
       if (canVerify && isServer() && request.text('to') === nodeId) return handler(request)
       throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method}`, { status: 403 })
     })

@@ -15,6 +15,7 @@ import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
+import { failedWritesIn } from '../../lib/fs/failed-writes.js'
 
 const method = 'fleet/reports'
 /**
@@ -35,7 +36,7 @@ interface FleetSources {
 
 /** Serves this server's problem reports to the other servers, and collects theirs. That needs no leader. */
 export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operator }: FleetSources): FleetSource {
-  const { nodeId, problems, clock } = deps
+  const { settings, nodeId, problems, clock } = deps
   const reporting = untilClosed(async closed => {
     for (;;) {
       await pause(clock, reportIntervalMs, closed)
@@ -55,7 +56,9 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
       snapshots: snapshots.isEnabled ? { age } : undefined,
     }
   }
-  calls.handle(method, request => local(request.flag('withClients')))
+  // A server that has started on a failing disk cannot load its catalog, and its report has the reason.
+  const hasFailedWrites = (): boolean => failedWritesIn(settings.dataDir).length > 0
+  calls.handle(method, request => local(request.flag('withClients')), hasFailedWrites)
   const collect = async (withClients: boolean): Promise<Pick<FleetFacts, 'responses' | 'voters'>> => {
     const responses = new Map<string, ServerReports | undefined>()
     const request = async ({ info, state }: MemberRecord): Promise<void> => {

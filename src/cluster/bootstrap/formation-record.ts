@@ -7,7 +7,7 @@ import type { FormationFiles } from './files.js'
 import type { BootstrapRecord } from './discovery/bootstrap-votes.js'
 import { maxServers, readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
-import { renameKeys } from '../../lib/data/plain-data.js'
+import { renameKeys, sameData } from '../../lib/data/plain-data.js'
 
 /** The formation state that a server persists across restarts and crashes. */
 export interface FormationData {
@@ -50,23 +50,27 @@ const emptyData: FormationData = { bootstrap: {}, known: [] }
 export class FormationRecord {
   readonly #files: FormationFiles
   #data: FormationData
-  #writtenText: string
+  #exists: boolean
 
-  private constructor(files: FormationFiles, data: FormationData, written: string) {
+  private constructor(files: FormationFiles, data: FormationData, exists: boolean) {
     this.#files = files
     this.#data = data
-    this.#writtenText = written
+    this.#exists = exists
   }
 
   /** @throws MusterError CLUSTER_RECORD if the file cannot be read, since bootstrap votes must not be lost silently */
   static open(files: FormationFiles): FormationRecord {
     try {
       const text = files.read(recordFile)
-      if (text === undefined) return new FormationRecord(files, emptyData, '')
-      return new FormationRecord(files, readData(JSON.parse(text)), text)
+      if (text === undefined) return new FormationRecord(files, emptyData, false)
+      return new FormationRecord(files, readData(JSON.parse(text)), true)
     } catch (error) {
       throw unreadableError(files.path(recordFile), error)
     }
+  }
+
+  get path(): string {
+    return this.#files.path(recordFile)
   }
 
   get data(): FormationData {
@@ -84,10 +88,9 @@ export class FormationRecord {
       Object.entries({ ...next, previousCluster }).filter(([, value]) => value !== undefined),
     ) as unknown as FormationData
     const text = `${JSON.stringify(encodeData(merged), undefined, 2)}\n`
-    if (text !== this.#writtenText) {
-      this.#files.replace(recordFile, text)
-      this.#writtenText = text
-    }
+    // Another order of the fields is no change. A server must be able to restart without a write.
+    if (!this.#exists || !sameData(merged, this.#data)) this.#files.replace(recordFile, text)
+    this.#exists = true
     this.#data = merged
   }
 }

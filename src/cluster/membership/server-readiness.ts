@@ -22,6 +22,8 @@ export interface ServerReadinessInput {
   readonly isQuotaExhausted: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
+  /** Whether this server's own etcd is down because writes to its directory fail. Called like `isDiskFull`. */
+  readonly isDiskFailing?: () => boolean
   /** The auto-join errors of `retry_join`. Only `readinessProblems` reports them, since the readiness is public. */
   readonly lookupFailures?: readonly string[]
   /** What is known to prevent it from joining, or from reaching a leader. */
@@ -53,6 +55,12 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
       ...notWritable,
       reason: 'there is no leader: the disk of the data directory is full, so etcd cannot run',
       hint: 'free space on that disk; etcd restarts automatically',
+    }
+  if (!hasQuorum(input) && input.isDiskFailing?.() === true)
+    return {
+      ...notWritable,
+      reason: 'there is no leader: writes to the data directory fail, so etcd cannot run',
+      hint: 'follow the remedy of the problem write-failed; etcd restarts automatically',
     }
   if (!hasQuorum(input)) {
     const failures = input.failures?.() ?? []

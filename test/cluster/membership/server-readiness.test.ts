@@ -53,6 +53,7 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
       /no leader: a majority of the servers was last heard 2026-01-02T03:04:04\.700Z/,
       true,
     ],
+    ['its disk fails', { hasLeader: false, isDiskFailing: () => true }, /writes to the data directory fail/, true],
     ['its disk is full', { hasLeader: false, isDiskFull: () => true }, /the disk of the data directory is full/, true],
     ['a leader without contact to a majority', { msSinceQuorum: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
     ['just below the quorum timeout', { msSinceQuorum: 3999 }, undefined, false],

@@ -1,6 +1,7 @@
 import { closingController } from '../../../lib/async/closing-controller.js'
 import { pause } from '../../../lib/async/pause.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { writeOrRetry } from '../../../lib/fs/failed-writes.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import { lanAddress } from '../../addresses.js'
 import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
@@ -59,7 +60,8 @@ export class ServerGroup {
       },
       left === true && !options.rejoinAfterLeave ? [] : known,
     )
-    this.record.set({ left: undefined, known: this.knownServers.others() })
+    if (left === true) this.record.set({ left: undefined, known: this.knownServers.others() })
+    else this.#persistKnown()
     options.server.handle(methods.hello, openToAgents, (body, { isClient, isServer }) => {
       // A server that has left still names the remaining servers to its client agents.
       if (readHello(body).from?.server !== false) this.#assertRunning()
@@ -181,9 +183,15 @@ export class ServerGroup {
       throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
   }
 
+  #persistKnown(): void {
+    writeOrRetry(this.record.path, () => {
+      this.record.set({ known: this.knownServers.others() })
+    })
+  }
+
   #persist(): void {
     try {
-      this.record.set({ known: this.knownServers.others() })
+      this.#persistKnown()
     } catch (error) {
       this.#options.log.error('failed to persist the known servers', { error: errorMessage(error) })
     }

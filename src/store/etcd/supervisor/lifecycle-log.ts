@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { isDiskFailure, writeRemedy } from '../../../lib/fs/failed-writes.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { LifecycleReport, StartFailure } from './state-machine/actions.js'
@@ -53,12 +54,27 @@ export class LifecycleLog {
       }
       case 'relaunch-failed': {
         const reason = errorMessage(report.error)
-        const hint = report.error instanceof MusterError ? report.error.hint : undefined
+        const hint = hintOf(report.error)
         this.lastFailure = { reason, hint }
-        this.#failures.log('error', 'etcd cannot be started', reason, { reason, ...(hint !== undefined && { hint }) })
+        // The message of a disk's error may name another temporary file each time.
+        const key = isDiskFailure(report.error) ? 'disk' : reason
+        this.#failures.log('error', 'etcd cannot be started', key, { reason, ...(hint !== undefined && { hint }) })
       }
     }
   }
+}
+
+function hintOf(error: unknown): string | undefined {
+  if (error instanceof MusterError) return error.hint
+  return isDiskFailure(error) ? `${writeRemedy(error)}; etcd restarts automatically` : undefined
+}
+
+/** Returns the error of the disk, if that is why etcd has exited or cannot start. */
+export function diskErrorOf(report: LifecycleReport): unknown {
+  if (report.what === 'relaunch-failed') return isDiskFailure(report.error) ? report.error : undefined
+  if (report.what !== 'crashed' || report.cause.isDiskFailure !== true) return undefined
+  const { reason, hint } = report.cause
+  return new MusterError('ETCD_FAILED', reason, { ...(hint !== undefined && { hint }) })
 }
 
 /** Returns the error with which a failed `start` call rejects. */

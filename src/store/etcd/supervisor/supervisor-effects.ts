@@ -1,6 +1,6 @@
 import type { Counter, Gauge } from '../../../lib/telemetry/index.js'
 import { hasSameFlags, baseArguments } from './arguments.js'
-import { startError, type LifecycleLog } from './lifecycle-log.js'
+import { diskErrorOf, startError, type LifecycleLog } from './lifecycle-log.js'
 import type { LifecycleReport, StartFailure } from './state-machine/actions.js'
 import type { ExitDetails } from './state-machine/events.js'
 import type { SupervisedProcess } from './state-machine/phases.js'
@@ -17,6 +17,7 @@ import { plaintextSecurity } from './peers/peer-security.js'
 import type { PeerRelocation } from './peers/peer-relocation.js'
 import type { EtcdStart, EtcdState, VersionCheck } from './types.js'
 import { etcdVersion } from './version.js'
+import { recordWrite } from '../../../lib/fs/failed-writes.js'
 
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
 const versionTtlMs = 5000
@@ -151,6 +152,8 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
 
   report(report: LifecycleReport): void {
     this.#reports.report(report)
+    const error = diskErrorOf(report)
+    if (error !== undefined) recordWrite(this.#deps.options.directory, error)
   }
 
   startError(failure: StartFailure): unknown {
@@ -159,6 +162,7 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
 
   stateChanged(state: EtcdState): void {
     this.#up.set(state === 'running' ? 1 : 0)
+    if (state === 'running') recordWrite(this.#deps.options.directory, undefined)
     this.#deps.stateChanged(state)
   }
 }

@@ -22,7 +22,8 @@ const phases = {
   adopting: { kind: 'adopting', start, found: left(3) },
   updatingPeerUrl: { kind: 'updating-peer-url', start, found: [left(3), left(4)] },
   launching: { kind: 'launching', start },
-  booting: { kind: 'booting', child },
+  booting: { kind: 'booting', child, isRestart: true },
+  awaitingDisk: { kind: 'awaiting-disk' },
   waiting: { kind: 'up', child, hasServed: false, since: 0, backOffMs: 400 },
   serving: { kind: 'up', child, hasServed: true, since: 0, backOffMs: 400 },
   preStop: { kind: 'pre-stop', child },
@@ -282,6 +283,50 @@ t.test(
   },
 )
 
+t.test('a disk that fails delays the restart of a member, but fails any other start', async t => {
+  const failed = (code: string): SupervisorEvent => ({
+    on: 'action-failed',
+    error: Object.assign(new Error(code), { code }),
+    hasData: true,
+  })
+  const exitedWith = (message: string): SupervisorEvent => ({
+    on: 'exited',
+    at: 5,
+    code: 1,
+    lines: [{ level: 'error', message, fields: {} }],
+    isDiskFull: false,
+    isDirectoryIntact: true,
+  })
+  const full = exitedWith('write 0.tmp: no space left on device')
+  const retries = 'relaunch-failed, timer 5000, started'
+  const retriesCrash = 'crashed, timer 5000, started'
+  const fails = 'cancel-timer, release-resources, not started: error'
+  const recovery = { kind: 'locking', start: { how: 'force-new-cluster' } } as const
+  check(t, [
+    ['no room for the lock', phases.locking, failed('ENOSPC'), 'awaiting-disk', retries],
+    ['a read-only lock', phases.locking, failed('EROFS'), 'awaiting-disk', retries],
+    ['no permission for the lock', phases.locking, failed('EACCES'), 'halted', fails],
+    ['a recovery', recovery, failed('ENOSPC'), 'halted', fails],
+    ['no room for the certificate', phases.launching, failed('ENOSPC'), 'awaiting-disk', retries],
+    ['etcd finds no room', phases.booting, full, 'awaiting-disk', retriesCrash],
+    [
+      'etcd finds a read-only disk',
+      phases.booting,
+      exitedWith('wal: read-only file system'),
+      'awaiting-disk',
+      retriesCrash,
+    ],
+    [
+      'a new member finds no room',
+      { ...phases.booting, isRestart: false },
+      full,
+      'halted',
+      'cancel-timer, release-resources, not started: exited',
+    ],
+    ['the next attempt is due', phases.awaitingDisk, { on: 'timer' }, 'locking', 'lock-directory'],
+  ])
+})
+
 t.test('in any phase, a stop request makes the supervisor terminate etcd and release its directory', async t => {
   const stop: SupervisorEvent = { on: 'stop' }
   check(t, [
@@ -291,6 +336,13 @@ t.test('in any phase, a stop request makes the supervisor terminate etcd and rel
     ['updating-peer-url', phases.updatingPeerUrl, stop, 'cancelling', ''],
     ['launching', phases.launching, stop, 'cancelling', ''],
     ['booting', phases.booting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
+    [
+      'waiting for the disk',
+      phases.awaitingDisk,
+      stop,
+      'stopped',
+      'cancel-timer, release-resources, resolve-stop-calls',
+    ],
     ['waiting for a quorum', phases.waiting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
     ['serving', phases.serving, stop, 'pre-stop', 'timer 1000, probe client-api-members'],
     ['a second stop request', phases.preStop, stop, 'pre-stop', ''],

@@ -63,16 +63,13 @@ function lockDirectory(directory: string): DirectoryLock {
   const owner = createOwner(systemProcesses)
   const temporary = `${file}.${process.pid}-${owner.token}`
   try {
+    // On a disk that fails, the write below would hide that another agent runs.
+    assertHolderDead(directory, readOr(file, ''))
     // `link` fails if the lock exists, and makes the complete file appear atomically.
     writeFileSync(temporary, JSON.stringify(owner), { mode: 0o600 })
     while (!tryLink(temporary, file)) {
       const text = readOr(file, '')
-      const holder = parseOwner(text)
-      if (holder !== undefined && isOwnerAlive(holder, systemProcesses)) {
-        throw new MusterError('ETCD_LOCKED', `the directory ${directory} is in use by process ${holder.pid}`, {
-          hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
-        })
-      }
+      assertHolderDead(directory, text)
       discardStale(file, text, `${temporary}.old`)
     }
   } catch (error) {
@@ -89,10 +86,23 @@ function lockDirectory(directory: string): DirectoryLock {
   return {
     isIntact,
     release: () => {
-      if (isIntact()) rmSync(file, { force: true })
       releaseOwner(owner)
+      try {
+        if (isIntact()) rmSync(file, { force: true })
+      } catch {
+        // The disk is read-only. The file now names a dead owner, which counts as unlocked.
+      }
     },
   }
+}
+
+/** @param text the content of the lock file */
+function assertHolderDead(directory: string, text: string): void {
+  const holder = parseOwner(text)
+  if (holder === undefined || !isOwnerAlive(holder, systemProcesses)) return
+  throw new MusterError('ETCD_LOCKED', `the directory ${directory} is in use by process ${holder.pid}`, {
+    hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
+  })
 }
 
 function statOf(file: string) {

@@ -14,6 +14,8 @@ export interface ExitCause {
   readonly kind: 'removed' | 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string | undefined
+  /** Set for a crash that a full, read-only or broken disk has caused. */
+  readonly isDiskFailure?: true
 }
 
 /**
@@ -31,6 +33,7 @@ interface ExitPattern {
   readonly kind: 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string
+  readonly isDiskFailure?: true
 }
 
 /** What etcd logs when it learns that its cluster has removed it. */
@@ -49,6 +52,7 @@ const diskFullPattern: ExitPattern = {
   kind: 'crash',
   reason: 'the disk is full',
   hint: 'free up space on the disk of the data directory; etcd restarts automatically',
+  isDiskFailure: true,
 }
 
 const damagedPattern: ExitPattern = {
@@ -59,9 +63,17 @@ const damagedPattern: ExitPattern = {
   hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, move the "etcd" folder out of its data directory, restart the servers and restore the latest snapshot with "muster snapshot restore"; or continue with the servers whose data is intact by listing them in raft/peers.json',
 }
 
+const brokenDiskCause = {
+  kind: 'crash',
+  reason: 'the disk is read-only or broken',
+  hint: 'check the kernel log for disk errors, and mount the file system read-write again; etcd restarts automatically',
+  isDiskFailure: true,
+} as const
+
 /** The first match wins, so a full disk is reported as the cause even if it also damaged a file. */
 const patterns: readonly ExitPattern[] = [
   diskFullPattern,
+  { regex: /read-only file system/i, ...brokenDiskCause },
   {
     regex: /bind: address already in use/,
     kind: 'crash',
@@ -75,7 +87,7 @@ const patterns: readonly ExitPattern[] = [
     hint: 'set bind_addr to an address of this machine',
   },
   {
-    regex: /permission denied|operation not permitted|read-only file system/i,
+    regex: /permission denied|operation not permitted/i,
     kind: 'permanent',
     reason: 'it has no permission to use its files',
     hint: 'make the data directory and its contents writable by the user that runs the agent, for example with chown -R',
@@ -106,6 +118,7 @@ const patterns: readonly ExitPattern[] = [
     reason: 'no member of the cluster responds',
     hint: 'check that port 8300 (ports.server) is open between the servers',
   },
+  { regex: /input\/output error/, ...brokenDiskCause },
 ]
 
 const maxErrorLines = 5
@@ -144,9 +157,8 @@ export function explainExit(
   const pattern = signal === 'SIGKILL' || code === 0 ? undefined : matched
   // On a full disk etcd cannot write its own error message.
   const loggedNoError = code !== undefined && code !== 0 && pattern === undefined && last === undefined
-  if (isDiskFull && (pattern?.kind === 'damaged' || loggedNoError))
-    return { kind: 'crash', reason: `${diskFullPattern.reason} (${exitText}${detail})`, hint: diskFullPattern.hint }
-  if (pattern !== undefined)
-    return { kind: pattern.kind, reason: `${pattern.reason} (${exitText}${detail})`, hint: pattern.hint }
-  return { kind: 'crash', reason: `${exitText}${detail}`, hint: undefined }
+  const match = isDiskFull && (pattern?.kind === 'damaged' || loggedNoError) ? diskFullPattern : pattern
+  if (match === undefined) return { kind: 'crash', reason: `${exitText}${detail}`, hint: undefined }
+  const { kind, reason, hint, isDiskFailure } = match
+  return { kind, reason: `${reason} (${exitText}${detail})`, hint, ...(isDiskFailure && { isDiskFailure }) }
 }

@@ -2,6 +2,7 @@ import { closeSync, fstatSync, ftruncateSync, openSync, readFileSync, readSync, 
 import { join } from 'node:path'
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
+import { recordedSync } from '../../../../lib/fs/failed-writes.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 
 const readIntervalMs = 200
@@ -33,6 +34,7 @@ export function readLog(directory: string): string {
  * moment.
  */
 export class LogTail {
+  readonly #directory: string
   readonly #file: number
   readonly #positionFile: number
   readonly #clock: Clock
@@ -44,10 +46,10 @@ export class LogTail {
   #closed = false
 
   constructor(directory: string, clock: Clock, onLine: (line: EtcdLine) => void) {
-    this.#file = openSync(logFile(directory), 'a+', 0o600)
+    this.#directory = directory
     // Create the position file if it is missing, then reopen it: append mode cannot overwrite.
-    this.#positionFile = openSync(positionFile(directory), 'a+', 0o600)
-    closeSync(this.#positionFile)
+    closeSync(openSync(positionFile(directory), 'a+', 0o600))
+    this.#file = openSync(logFile(directory), 'a+', 0o600)
     this.#positionFile = openSync(positionFile(directory), 'r+')
     this.#clock = clock
     this.#onLine = onLine
@@ -70,8 +72,13 @@ export class LogTail {
     const { size } = fstatSync(this.#file)
     const isIdle = this.#position === before && this.#partialLine.length === 0
     if (size === this.#position && (size > truncateAtBytes.always || (size > truncateAtBytes.whenIdle && isIdle)))
-      this.#truncate()
-    else if (this.#position !== before) this.#savePosition()
+      this.#tryWrite(() => {
+        this.#truncate()
+      })
+    else if (this.#position !== before)
+      this.#tryWrite(() => {
+        this.#savePosition()
+      })
   }
 
   close(): void {
@@ -101,6 +108,15 @@ export class LogTail {
   #emitLine(line: Buffer): void {
     const text = line.toString('utf8').trim()
     if (text !== '') this.#onLine(parseLine(text))
+  }
+
+  /** A disk that fails must not stop the reading. At worst, the next agent reads some lines again. */
+  #tryWrite(write: () => void): void {
+    try {
+      recordedSync(positionFile(this.#directory), write)
+    } catch {
+      // The failure is recorded.
+    }
   }
 
   #savePosition(): void {

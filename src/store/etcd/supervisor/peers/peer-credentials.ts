@@ -64,6 +64,12 @@ export class PeerCredentials {
 
   constructor(deps: PeerCredentialDeps) {
     this.#deps = deps
+    try {
+      // Without the certificate of the previous run, the leader would request a new one while the disk still fails.
+      this.#certificate = this.#readCertificate()
+    } catch {
+      // `prepare` reports an unreadable certificate.
+    }
   }
 
   /** The settings that etcd runs with, or will start with. */

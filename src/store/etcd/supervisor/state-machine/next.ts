@@ -1,7 +1,16 @@
 import { terminating } from './stop-phases.js'
 import type { SupervisorEvent } from './events.js'
 import type { SupervisorState, SupervisorPhase } from './phases.js'
-import { adopting, updatingPeerUrl, cancelling, launching, locking, booting, stopped } from './start-phases.js'
+import {
+  adopting,
+  awaitingDisk,
+  updatingPeerUrl,
+  cancelling,
+  launching,
+  locking,
+  booting,
+  stopped,
+} from './start-phases.js'
 import type { PhaseHandlers, SupervisorTransition } from './transition.js'
 import { backingOff, halted, preStop, relaunching, up } from './up-phases.js'
 
@@ -12,6 +21,7 @@ const handlersByPhase: { readonly [Kind in SupervisorPhase['kind']]: PhaseHandle
   'updating-peer-url': updatingPeerUrl,
   launching,
   booting,
+  'awaiting-disk': awaitingDisk,
   up,
   'pre-stop': preStop,
   terminating,

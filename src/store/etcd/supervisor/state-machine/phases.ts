@@ -27,7 +27,9 @@ export type SupervisorPhase =
   /** First start: the process is being started. */
   | { readonly kind: 'launching'; readonly start: EtcdStart }
   /** First start: the process runs but does not respond to peers or clients yet. */
-  | { readonly kind: 'booting'; readonly child: SupervisedProcess }
+  | { readonly kind: 'booting'; readonly child: SupervisedProcess; readonly isRestart: boolean }
+  /** First start of an existing member: its disk fails. The `start` call has resolved, and the start is repeated. */
+  | { readonly kind: 'awaiting-disk' }
   /** Started, at `since` in monotonic milliseconds. `hasServed` is whether this process has served clients yet. */
   | {
       readonly kind: 'up'
@@ -100,6 +102,8 @@ export function publicState(phase: SupervisorPhase): EtcdState {
     case 'launching':
     case 'booting':
       return 'starting'
+    case 'awaiting-disk':
+      return 'restarting'
     case 'up':
       return phase.hasServed ? 'running' : 'starting'
     case 'pre-stop':

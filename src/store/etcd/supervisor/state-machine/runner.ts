@@ -215,6 +215,9 @@ export class SupervisorRunner {
     const call = this.#startCall
     this.#startCall = undefined
     if (failure === undefined) call?.resolve()
-    else call?.reject(this.#effects.startError(failure))
+    else if (call !== undefined) call.reject(this.#effects.startError(failure))
+    // A start that has waited for the disk has no caller anymore.
+    else if (this.phase.kind === 'halted')
+      this.#effects.report({ what: 'relaunch-failed', error: this.#effects.startError(failure) })
   }
 }

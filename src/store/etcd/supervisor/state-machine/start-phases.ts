@@ -1,9 +1,11 @@
 import { errorCode } from '../../../../lib/errors.js'
+import { isDiskFailure } from '../../../../lib/fs/failed-writes.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart } from '../types.js'
+import type { LifecycleReport } from './actions.js'
 import { causeOfExit } from './causes.js'
 import type { SupervisorState } from './phases.js'
-import { backOff, pollIntervalMs } from './timing.js'
+import { backOff, diskRetryMs, pollIntervalMs } from './timing.js'
 import {
   probe,
   stopProcess,
@@ -35,7 +37,10 @@ export const locking: PhaseHandlers<'locking'> = {
       return stopLeftoversThenLaunch(current, start, found)
     return moveTo(current, { kind: 'adopting', start, found: only }, { do: 'adopt', found: only })
   },
-  'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'action-failed': (current, { error }) =>
+    current.phase.start.how === 'restart' && isDiskFailure(error)
+      ? awaitDisk(current, { what: 'relaunch-failed', error })
+      : failStart(current, { why: 'error', error }),
   'stop': current => cancel(current, []),
 }
 
@@ -43,7 +48,12 @@ export const adopting: PhaseHandlers<'adopting'> = {
   'adopted': current => {
     const { pid, started } = current.phase.found
     const child = { pid, started, isFromPreviousAgent: true }
-    return probe(current, { kind: 'booting', child }, { about: 'booting', child }, { do: 'await-exit', child })
+    return probe(
+      current,
+      { kind: 'booting', child, isRestart: true },
+      { about: 'booting', child },
+      { do: 'await-exit', child },
+    )
   },
   'not-adopted': current => stopLeftoversThenLaunch(current, current.phase.start, [current.phase.found]),
   'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
@@ -66,10 +76,14 @@ export const updatingPeerUrl: PhaseHandlers<'updating-peer-url'> = {
 }
 
 export const launching: PhaseHandlers<'launching'> = {
-  'launched': (current, { child }) => probe(current, { kind: 'booting', child }, { about: 'booting', child }),
+  'launched': (current, { child }) => {
+    const isRestart = current.phase.start.how === 'restart'
+    return probe(current, { kind: 'booting', child, isRestart }, { about: 'booting', child })
+  },
   'action-failed': (current, { error }) => {
-    if (current.phase.start.how !== 'restart' || errorCode(error) !== 'ETCD_VERSION')
-      return failStart(current, { why: 'error', error })
+    const isRestart = current.phase.start.how === 'restart'
+    if (isRestart && isDiskFailure(error)) return awaitDisk(current, { what: 'relaunch-failed', error })
+    if (!isRestart || errorCode(error) !== 'ETCD_VERSION') return failStart(current, { why: 'error', error })
     // The agent must keep running: servers that are upgraded together learn each other's versions from their agents.
     return moveTo(
       current,
@@ -101,11 +115,28 @@ export const booting: PhaseHandlers<'booting'> = {
   'timer': current => probe(current, current.phase, { about: 'booting', child: current.phase.child }),
   'exited': (current, exit) => {
     const { cause, state } = causeOfExit(current, exit)
+    if (current.phase.isRestart && cause.isDiskFailure === true)
+      return awaitDisk(state, { what: 'crashed', cause, lines: exit.lines, delayMs: diskRetryMs })
     return failStart(state, { why: 'exited', cause })
   },
   'stop': current =>
     stopProcess(current, current.phase.child, 'starting', { do: 'stop', isStartPending: true, found: [] }),
 }
+
+export const awaitingDisk: PhaseHandlers<'awaiting-disk'> = {
+  timer: current => moveTo(current, { kind: 'locking', start: { how: 'restart' } }, { do: 'lock-directory' }),
+  stop: current => toStopped(current),
+}
+
+/** Lets the agent run without its etcd, as it does when the disk fails later. */
+const awaitDisk = (current: SupervisorState, report: LifecycleReport): SupervisorTransition =>
+  moveTo(
+    current,
+    { kind: 'awaiting-disk' },
+    { do: 'report', report },
+    { do: 'start-timer', ms: diskRetryMs },
+    { do: 'finish-start-call', failure: undefined },
+  )
 
 /** A stop was requested during an action; any process that the action finds or starts is stopped. */
 export const cancelling: PhaseHandlers<'cancelling'> = {

@@ -10,6 +10,9 @@ export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as 
  */
 export const backOff = { firstMs: 100, maxMs: 10_000, resetAfterMs: 60_000 } as const
 
+/** The delay between the attempts to start etcd on a disk that fails. */
+export const diskRetryMs = 5000
+
 /** How long etcd has to start serving clients after it has applied a snapshot. */
 export const afterSnapshotMs = 100
 
