@@ -15,6 +15,7 @@ export const quickSteps = `
 
 const machineSteps = `
   add-service m4 db db a.json; break-file m4 a.json truncated; restart m4; repair-file m4 a.json; inspect m4 db
+  full-disk m4; read-only-disk m4
   declare-key flag inline; rename-key flag Flag file; break-keys m2; repair-keys; undeclare-key Flag
   kill m4; reboot m5 power-cut; set-host-name m5 web-1; readdress m4 running; delete-file m4 a.json
   enroll-with-running-name m6 Web-1 named; rename m5 db-2; rename-ephemeral m4 web-2
@@ -23,7 +24,7 @@ const machineSteps = `
   clone m5 m6 db-1; enroll-with-declared-token m7 web-1`
 
 const serverSteps = `
-  fill-quota m4 enable; fill-quota m4 disable
+  fill-quota m4 enable; fill-quota m4 disable; full-disk m2; read-only-disk m3
   remove m2; rejoin m2; transfer-leader; restore-first-snapshot; add-datacenter; restart-remote r1; snapshot
   start-lock m4 m5; lose-all-servers same-address; stop-lock m4 &; stop-lock m5; lose-majority m2 return
   remove-datacenter; rotate-key; restart-all servers power-cut; reinstall m2 Server2; rename-server m1 server4

@@ -4,6 +4,7 @@ import { backupOperations } from './backups.js'
 import { clusterOperations } from './cluster.js'
 import { datacenterOperations } from './datacenters.js'
 import { deploymentOperations } from './deployments.js'
+import { diskOperations } from './disks.js'
 import { enrollmentOperations } from './enrollment.js'
 import { fileOperations } from './files.js'
 import { keyOperations } from './keys.js'
@@ -20,6 +21,7 @@ export const operations: readonly Operation[] = [
   ...apiOperations,
   ...enrollmentOperations,
   ...machineOperations,
+  ...diskOperations,
   ...clusterOperations,
   ...serverOperations,
   ...backupOperations,

@@ -20,7 +20,7 @@ export function restart(model: Model, host: string): void {
 const powerOff = ({ fleet }: Context, host: string, way: string): Promise<void> =>
   way === 'clean' ? fleet.machine(host).shutDown() : fleet.machine(host).cutPower()
 
-async function waitIfServer({ fleet, after }: Context, host: string): Promise<void> {
+export async function waitIfServer({ fleet, after }: Context, host: string): Promise<void> {
   if (stateOf(after, host).role !== 'server') return
   await fleet.machine(host).sh('muster ready -wait=1m')
   await waitForServers(fleet, after)
