@@ -3,6 +3,8 @@ import path from 'node:path'
 import { Catalog } from '../../catalog/index.js'
 import type { ReadinessSource } from '../../cluster/index.js'
 import { errorMessage } from '../../lib/errors.js'
+import { failedWritesIn } from '../../lib/fs/failed-writes.js'
+import type { Problem } from '../../lib/problem.js'
 import { openLmdbStore, openMemoryStore, type Store } from '../../store/index.js'
 import { isKnownNode, storeFolder } from '../lifecycle/data-dir.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
@@ -13,12 +15,13 @@ import { openChangeLog } from './server-change-log.js'
 import { writeAtStart } from './write-at-start.js'
 
 export async function singleServerBackend(deps: RoleDeps, store: Store): Promise<ServerBackend> {
-  const { settings, clock, log, closers } = deps
+  const { settings, clock, log, problems, closers } = deps
   const catalog = await Catalog.open({ store, quota: store.quota, clock, onUnreadable: logUnreadableEntry(log) })
   closers.add('catalog', () => {
     catalog.close()
   })
   const readiness = singleServerReadiness(store)
+  problems.add(() => quotaProblems(store, path.resolve(settings.dataDir, storeFolder)))
   return {
     store: 'single-server',
     catalog,
@@ -58,6 +61,20 @@ export function openSingleServerStore(
   })
 }
 
+const atQuotaReason = 'its disk has room only for health checks'
+
+function isAtQuota({ quota }: Store): boolean {
+  quota?.sample()
+  return quota?.isExhausted === true
+}
+
+/** A store whose commits fail reports that itself. */
+function quotaProblems(store: Store, subject: string): readonly Problem[] {
+  if (!isAtQuota(store) || failedWritesIn(subject).length > 0) return []
+  const cause = `${atQuotaReason}, so this server rejects the writes of applications`
+  return [{ code: 'store-unwritable', subject, cause, remedy: 'delete unused keys, or free up space on that disk' }]
+}
+
 /** An in-process store is writable as long as its files are. */
 const singleServerReadiness = (store: Store): ReadinessSource => ({
   lostContact: () => undefined,
@@ -73,8 +90,7 @@ const singleServerReadiness = (store: Store): ReadinessSource => ({
     try {
       const { writable, reason = '' } = await store.status()
       if (!writable) return notWritable(reason)
-      store.quota?.sample()
-      return store.quota?.isExhausted === true ? notWritable('its disk has room only for health checks') : { writable }
+      return isAtQuota(store) ? notWritable(atQuotaReason) : { writable }
     } catch (error) {
       return notWritable(errorMessage(error))
     }

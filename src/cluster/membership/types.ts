@@ -27,9 +27,9 @@ export interface MembershipOptions {
   /** Returns this server's addresses. A function because the ports are known only once they are bound. */
   readonly self: () => ServerInfo
   /** Number of servers needed to bootstrap the cluster: 1 for a single server, 0 if unset. */
+  readonly expect: number
   /** Set on a single server. Resolves with whether its store cannot commit. */
   readonly isStoreFailing?: (() => Promise<boolean>) | undefined
-  readonly expect: number
   /**
    * `single-server`: an in-process store, and this server is alive as long as it runs. `raft`: each server runs an etcd
    * member; see `formation`. `external-etcd`: the servers share an etcd, in which they also elect the leader.

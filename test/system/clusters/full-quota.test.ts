@@ -69,7 +69,7 @@ t.test("health and drains go on after an application has filled a single server'
   server.write('web.json', web)
   await server.start()
   await until('both instances are healthy', async () => (await healthy(server)) === 2)
-  const { bytes, rejection } = await fill(server, async () => (await problems(server)).includes('disk-full'))
+  const { bytes, rejection } = await fill(server, async () => (await problems(server)).includes('store-unwritable'))
   t.match(rejection, { status: 503, body: /^no room to write to the store in / })
   t.ok(bytes > 20_000_000, `${bytes} bytes were written`)
   await checkFullStore(t, server, server)
