@@ -49,6 +49,7 @@ export class LogFile {
       this.#createFolder()
       // If the clock was set back, a file named after the time would sort first, and be pruned before older ones.
       this.#lastStamp = Number((this.#ownFiles(tryListFolder(this.#folder)).at(-1)?.stamp ?? 0n) / 1_000_000n)
+      this.#pruneAtStart()
       this.#open()
     } catch (error) {
       // The first line that is written tries again, and reports the failure.
@@ -118,6 +119,15 @@ export class LogFile {
       )
       .map(name => ({ name, stamp: BigInt(digits(name)) }))
       .sort((a, b) => Number(a.stamp - b.stamp))
+  }
+
+  /** A process that restarts often never rotates. A file that cannot be deleted must not prevent the start. */
+  #pruneAtStart(): void {
+    try {
+      this.#prune()
+    } catch (error) {
+      this.#onError(`cannot delete the old log files of ${this.#options.path}: ${errorMessage(error)}`)
+    }
   }
 
   /** Removes this log's oldest files, by the timestamps in their names. */

@@ -165,3 +165,20 @@ void t.test('rotation deletes the oldest file, also after a restart with a clock
   )
   t.end()
 })
+
+void t.test('a start deletes the oldest files too, and goes on if it cannot', async t => {
+  const folder = temporaryDirectory(t)
+  const { make, files, errors } = setup(folder, { rotateMaxFiles: 2 })
+  for (const line of ['a', 'b', 'c', 'd', 'e']) {
+    const file = make()
+    file.write(line)
+    file.close()
+  }
+  t.strictSame(
+    files().map(name => readFileSync(join(folder, name), 'utf8')),
+    ['c', 'd', 'e'],
+  )
+  mkdirSync(join(folder, 'app-1.log'))
+  make().close()
+  t.match(errors, [/^cannot delete the old log files of /])
+})
