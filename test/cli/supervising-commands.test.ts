@@ -94,7 +94,7 @@ t.test('with MUSTER_IGNORE_SIGHUP, a hangup ends neither a job nor a watch', asy
   t.equal(await holder.exited, 0)
 })
 
-t.test('muster template keeps its file current after the reader of its log has gone', async t => {
+t.test('muster template goes on rendering after the reader of its log has gone', async t => {
   fs.writeFileSync(file('in'), '{{ key "release" }}')
   const { child } = start(t, 'closed', ['template', '-log-level=info', '-template=in:out'])
   for (const release of ['1', '2', '3']) {

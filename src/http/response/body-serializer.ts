@@ -45,7 +45,7 @@ export interface BodyFormat {
 
 /**
  * Serializes response bodies. Large ones are built in slices, and throttled so that each is sent or rejected before the
- * next allocates memory: pipelined requests, batched reads and the watches of a stream all arrive in one event loop turn.
+ * next allocates memory: pipelined requests, batched reads and the watches of a stream all arrive in one turn.
  */
 export class BodySerializer {
   #bytes = 0

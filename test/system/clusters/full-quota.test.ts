@@ -47,7 +47,8 @@ t.test("health, drains and deployments go on after an application has filled etc
     clients: 1,
     conf: { 'etcd.json': { store: { etcd: { quota } } } },
   })
-  const [server, client] = [cluster.servers[0], cluster.clients[0]]
+  const [server] = cluster.servers
+  const [client] = cluster.clients
   if (server === undefined || client === undefined) throw new Error('no agents')
   client.write('web.json', web)
   await until('both instances are healthy', async () => (await healthy(server)) === 2)

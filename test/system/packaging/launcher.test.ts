@@ -33,7 +33,7 @@ t.test("NODE_OPTIONS replaces the launcher's flags", async t => {
   t.strictSame(await launch(t, '--max-semi-space-size=32'), [[], ['a b', ''], '--max-semi-space-size=32'])
 })
 
-t.test('the launchers tell Node.js whether SIGHUP is ignored', async t => {
+t.test('the launchers pass on whether SIGHUP is ignored', async t => {
   const tree = temporaryDirectory(t, { lib: { muster: { node: '#!/bin/sh\necho "[$MUSTER_IGNORE_SIGHUP]"\n' } } })
   const lib = path.join(tree, 'lib/muster')
   fs.chmodSync(path.join(lib, 'node'), 0o755)

@@ -1,7 +1,7 @@
 import type { EtcdStatus } from '../../../index.js'
 
 /*
- * etcd's own limit is the configured quota plus a headroom, because its NOSPACE alarm also blocks the results of checks.
+ * etcd's own limit is the configured quota plus a headroom, because its NOSPACE alarm also blocks health checks.
  * The first quarter of the headroom is the reserve for operations. The rest is for the writes between two samples, for
  * the history until the next compaction, and for free pages that etcd cannot reuse.
  */
