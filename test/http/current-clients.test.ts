@@ -38,13 +38,16 @@ void t.test('/v1/catalog/services?filter lists only the names and tags of the ma
     [filtered('/v1/catalog/services', 'ServiceName == none'), {}],
   ] as const)
     t.strictSame((await agent.get(target)).json(), expected, target)
-  const { reply } = await block(upstream, `${path}&index=${indexOf(await upstream.get(path))}`)
+  const index = indexOf(await upstream.get(path))
+  const anyChange = await block(upstream, `${path}&index=${index}`)
+  const { reply } = await block(upstream, `${path}&names-only&index=${index}`)
   await upstream.put('/v1/catalog/register', instance('c', 'other', [], 'test'))
+  t.ok(indexOf(await anyChange.reply) > index, 'a blocking query wakes for any instance')
   await upstream.put('/v1/catalog/register', instance('b', 'web', ['y'], 'prod'))
   t.strictSame(
     (await reply).json(),
     { web: ['x', 'y'], db: [] },
-    'a blocking query wakes when an instance starts to match',
+    'with names-only, it wakes when an instance starts to match',
   )
 })
 
