@@ -52,8 +52,11 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   }
 }
 
-/** Check output can be long, so this many characters count as one extra entry. */
+/** Check output and definitions can be long, so this many characters count as one extra entry. */
 const charactersPerEntry = 4096
+
+const weightOf = (entry: ServiceData | CheckData): number =>
+  1 + Math.floor(JSON.stringify(entry).length / charactersPerEntry)
 
 /** Services and checks sent in one RPC, and their weight in entries. */
 class SyncBatch {
@@ -64,11 +67,11 @@ class SyncBatch {
   add(service: ServiceData | undefined, checks: readonly CheckData[]): void {
     if (service !== undefined) {
       this.services.push(service)
-      this.weight++
+      this.weight += weightOf(service)
     }
     for (const check of checks) {
       this.checks.push(check)
-      this.weight += 1 + check.output.length / charactersPerEntry
+      this.weight += weightOf(check)
     }
   }
 

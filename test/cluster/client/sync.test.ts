@@ -36,3 +36,11 @@ t.test('a client agent sends fewer checks per sync RPC if their output is long',
     [0, 50, 0, 0],
   ])
 })
+
+t.test('a client agent sends fewer services per sync RPC if they are large', async t => {
+  const services = ids(300).map(id => serviceData({ id, tags: ['x'.repeat(3 * 4096)] }))
+  t.strictSame(await rpcsOf(services, []), [
+    [250, 0, 0, 0],
+    [50, 0, 0, 0],
+  ])
+})
