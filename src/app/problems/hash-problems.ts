@@ -39,7 +39,7 @@ export const hashProblems =
 
 /** The operator must not just remove the data: the first server of a cluster would start as an empty single server. */
 const replaceCopyRemedy = (name: string, id: string): string =>
-  `while the other servers run, stop the agent on ${name}, run "muster operator raft remove-peer -id=${id}" on another server, and start the agent again; it then moves its data aside and copies that of the others`
+  `while the other servers run, stop the agent on ${name}, run "muster operator raft remove-peer -id=${id}" on another server (with ACLs, with a management token), and start the agent again; it then moves its data aside and copies that of the others. Then take a new snapshot, because those of ${name} may contain the damage`
 
 const breakTieRemedy =
   'start the servers that are down, and upgrade those that run muster 0.7 or earlier; this problem then names the damaged server'

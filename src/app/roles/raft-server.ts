@@ -103,7 +103,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
   )
   startFailover(deps, formation, process)
-  startHashComparison(deps, { catalog, formation, etcdProcess: process })
+  startHashComparison(deps, { catalog, formation, etcdProcess: process, restart: move.restart })
   const quorum = openQuorum(deps, catalog)
   const readiness = readinessSourceFrom(deps, () => ({
     state: formation.state,

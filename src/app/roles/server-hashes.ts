@@ -14,10 +14,13 @@ interface HashSources {
   readonly catalog: Catalog
   readonly formation: Pick<Formation, 'operator' | 'servers'>
   readonly etcdProcess: Pick<EtcdProcess, 'endpoint' | 'onState'>
+  /** Restarts the agent within its process. */
+  readonly restart: () => void
 }
 
 /** Serves the hash of this server's etcd data to the other servers, and compares it with theirs. */
-export function startHashComparison(deps: RoleDeps, { catalog, formation, etcdProcess }: HashSources): void {
+export function startHashComparison(deps: RoleDeps, sources: HashSources): void {
+  const { catalog, formation, etcdProcess, restart } = sources
   const { nodeId, problems, clock, log, closers } = deps
   const hasher = new EtcdHasher({ endpoints: [etcdProcess.endpoint] })
   const calls = new ServerCalls(deps, catalog)
@@ -37,6 +40,12 @@ export function startHashComparison(deps: RoleDeps, { catalog, formation, etcdPr
       const server = formation.servers().find(known => known.id === id)
       const response = server && (await calls.call(server, method, { revision }, callTimeoutMs))
       return response && { hash: response.number('hash'), compactRevision: response.number('compactRevision') }
+    },
+    onRepaired: id => {
+      if (id !== nodeId) return
+      // The catalog in memory was loaded from the damaged copy, and no event corrects it.
+      log.info("this server's etcd data was replaced; restarting to load the catalog again")
+      restart()
     },
     clock,
     log: log.child('cluster'),

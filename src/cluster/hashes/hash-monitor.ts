@@ -17,6 +17,8 @@ export interface HashMonitorDeps {
   readonly prepare: () => Promise<{ readonly revision: number; readonly voters: readonly Voter[] }>
   /** Resolves to undefined if the server's release cannot hash its data. */
   readonly hashOf: (voter: Voter, revision: number) => Promise<EtcdHash | undefined>
+  /** Called with the ID of each server that was in the minority, and whose data no longer differs. */
+  readonly onRepaired: (id: string) => void
   readonly clock: Clock
   readonly log: Logger
 }
@@ -71,13 +73,17 @@ export class HashMonitor {
       return undefined
     })
     if (this.#isClosed || roundId !== this.#roundId) return
-    const before = suspectNames(this.difference)
+    const earlier = this.difference
+    const before = suspectNames(earlier)
     this.#state = afterRound(this.#state, result?.round)
     const suspects = suspectNames(this.difference)
     if (suspects === '' && before !== '') log.info("the servers' etcd data no longer differs")
     else if (suspects !== before)
       log.error("the servers' etcd data differs", { suspects, remedy: '"muster doctor" prints the steps' })
     this.#schedule(nextRoundDelay(this.#state, result?.hashMs ?? 0))
+    if (earlier === undefined || earlier.majority.length === 0) return
+    for (const { id } of earlier.suspects)
+      if (this.difference?.suspects.some(suspect => suspect.id === id) !== true) this.#deps.onRepaired(id)
   }
 
   async #collect(): Promise<{ readonly round: HashRound; readonly hashMs: number }> {

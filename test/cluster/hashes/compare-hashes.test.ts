@@ -73,12 +73,14 @@ void t.test('the monitor retries without a quorum, logs each change once, and st
   const log = new RecordingLog()
   let round: HashRound | undefined
   let attempts = 0
+  const repaired: string[] = []
   const monitor = new HashMonitor({
     prepare: () => {
       attempts++
       return round ? Promise.resolve({ revision: 5, voters: round.voters }) : Promise.reject(new Error('no leader'))
     },
     hashOf: ({ id }) => Promise.resolve(round?.hashes.find(({ voter }) => voter.id === id)),
+    onRepaired: id => repaired.push(id),
     clock,
     log,
   })
@@ -88,8 +90,10 @@ void t.test('the monitor retries without a quorum, logs each change once, and st
   await clock.advance(2000)
   t.strictSame(monitor.difference?.suspects, [{ id: 'id3', node: 's3' }])
   await clock.advance(10_000)
+  t.strictSame(repaired, [])
   round = roundOf('000')
   await clock.advance(10_000)
+  t.strictSame(repaired, ['id3'])
   t.equal(monitor.difference, undefined)
   t.strictSame([log.messages('error').length, log.messages('info').length], [1, 1])
 

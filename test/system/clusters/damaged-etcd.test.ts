@@ -43,6 +43,17 @@ void t.test('a secured cluster finds and replaces the damaged etcd data of a ser
     await until('s1 votes', async () => (await third.get<string[]>('/v1/status/peers')).length === 3)
   })
 
+  await t.test('a damaged server that is removed while it runs serves the right value again', async t => {
+    await third.stop()
+    flipBit(etcdDataOf(third), 'primary-4')
+    await third.start()
+    const [, flag = ''] = /"muster operator raft remove-peer (\S+)"/.exec((await untilDifference(third)).Remedy) ?? []
+    await untilValue(third, 'db', 'primary-5')
+    t.match(await asOperator(second, 'operator raft remove-peer', flag), { code: 0 })
+    await untilValue(third, 'db', 'primary-4')
+    await until('s3 votes', async () => (await second.get<string[]>('/v1/status/peers')).length === 3)
+  })
+
   await t.test('a server with a damaged page moves its data aside and rejoins', async t => {
     await third.stop()
     await until('the others write', async () => (await asOperator(first, 'kv put', 'other', '2')).code === 0)
