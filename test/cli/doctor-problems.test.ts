@@ -14,3 +14,15 @@ void t.test('doctor lists denied syncs one by one, unless the agent is not enrol
   t.strictSame(await remediesFor('not-enrolled'), ['not-enrolled'])
   t.strictSame(await remediesFor('not-enrolled', ...denials), ['not-enrolled', 'fix the problem not-enrolled first'])
 })
+
+void t.test('doctor reports the disk of an agent that cannot write its local credential', async t => {
+  const { port } = await startApiStub(t, {
+    'GET /v1/agent/problems': { status: 403, body: 'Permission denied' },
+    'GET /v1/agent/local-credential': { body: { File: '/data/credential', Proofs: [], WriteError: 'ENOSPC' } },
+  })
+  const results = await examineProblems({ client: clientOf(port), isReachable: true })
+  t.match(
+    results.find(({ topic }) => topic === 'disk'),
+    { state: 'bad', message: 'the agent cannot write /data/credential: ENOSPC' },
+  )
+})

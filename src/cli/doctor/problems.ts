@@ -1,5 +1,6 @@
-import { tryParseJson } from '../../lib/data/plain-data.js'
+import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
+import { localCredentialRoute } from '../../model/acl/local-credential.js'
 import type { AgentResponse, ApiClient } from '../api/client.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
@@ -24,6 +25,15 @@ const unresolvedToken = (body: string): DoctorResult => ({
   remedy:
     "with ACLs, run this command as root on the agent's machine without a token, or pass the agent's acl.tokens.agent_recovery token",
 })
+
+/** An agent that was started on a failing disk has no local credential, so even root cannot read its problems. */
+async function examineCredential(client: ApiClient): Promise<readonly DoctorResult[]> {
+  const { body } = await client.request('GET', localCredentialRoute)
+  const { File: file, WriteError: error } = fieldsOf(tryParseJson(body))
+  if (typeof file !== 'string' || typeof error !== 'string') return []
+  const message = printable(`the agent cannot write ${file}: ${error}`)
+  return [{ topic: 'disk', state: 'bad', message, remedy: 'free up space on that disk, or make it writable' }]
+}
 
 /** Without a leader, the agent may wait for one before it resolves a token. */
 const savedTokenTimeoutMs = 5000
@@ -64,8 +74,11 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   // An older agent has no list, and a token without agent:read sees only denied syncs.
   if (!Array.isArray(problems)) {
     const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(context.client.host)
-    if (status >= 500) return [unresolvedToken(body), ...(isLocal ? await examineAgentUnit() : []), ...sources]
-    return [...(isLocal && status === 403 ? await examineAgentUnit() : []), ...(await examineSync(context)), ...sources]
+    const isRejected = status === 403 || status >= 500
+    const unit = isLocal && isRejected ? await examineAgentUnit() : []
+    const disk = isRejected ? await examineCredential(context.client) : []
+    if (status >= 500) return [unresolvedToken(body), ...unit, ...disk, ...sources]
+    return [...unit, ...disk, ...(await examineSync(context)), ...sources]
   }
   return [
     ...sources.filter(({ state }) => state === 'good'),

@@ -77,7 +77,9 @@ t.test('a single server starts on a read-only disk, and applies its files once t
   writeConf(path.join(agent.conf, 'new.json'), { service: { name: 'new' }, advertise_addr: '127.0.0.2' })
   const again = await agent.restart()
   await assertServesReads(t, again)
+  t.match(await textOf(again, '/v1/agent/local-credential'), /"WriteError":"EROFS/)
   repair()
+  t.notMatch(await textOf(again, '/v1/agent/local-credential'), 'WriteError')
   await recovers(again)
   await until('the service is synced', async () =>
     (await textOf(again, '/v1/catalog/service/new')).includes('127.0.0.2'),

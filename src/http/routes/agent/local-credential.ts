@@ -1,3 +1,5 @@
+import { errorMessage } from '../../../lib/errors.js'
+import { failedWritesIn } from '../../../lib/fs/failed-writes.js'
 import { canonicalPath } from '../../../lib/fs/paths.js'
 import { localConnectionName, localCredentialProof, localCredentialRoute } from '../../../model/acl/local-credential.js'
 import type { RouteDeps } from '../../deps.js'
@@ -13,7 +15,7 @@ export const localCredentialRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Locate the local credential',
       details:
-        'For the CLI. `File` is the path of the credential, and `Proofs` is a list of strings which show that the agent knows its content, for this connection only. Both are empty without ACLs, without a data directory, and for a caller on another machine.',
+        'For the CLI. `File` is the path of the credential, and `Proofs` is a list of strings which show that the agent knows its content, for this connection only. Both are empty without ACLs, without a data directory, and for a caller on another machine. If the agent cannot write the file, `WriteError` gives the reason.',
       parameters: { nonce: 'A random string that the proofs cover.' },
       requires: 'nothing',
       filtersBy: 'nothing',
@@ -29,9 +31,11 @@ async function locate(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse
   // The file may have been deleted, or the disk may have been full at the start.
   await credential.write()
   const nonce = request.query.first('nonce')
+  const [failure] = failedWritesIn(credential.path)
   return json({
     File: credential.path,
     Proofs: connections.map(name => localCredentialProof(credential.secret, nonce, name)),
+    ...(failure && { WriteError: errorMessage(failure.error) }),
   })
 }
 
