@@ -89,9 +89,10 @@ const explainFailure =
   (consequence: string, hint: string) =>
   (entry: string, write: Promise<void>): Promise<void> =>
     write.catch((error: unknown) => {
+      const limitHint = error instanceof MusterError && error.code === 'AGENT_TOO_MANY_ENTRIES' ? error.hint : undefined
       throw new MusterError('AGENT_NOT_SAVED', `${entry} ${consequence}: ${errorMessage(error)}`, {
         cause: error,
-        hint,
+        hint: limitHint ?? hint,
       })
     })
 
