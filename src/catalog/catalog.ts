@@ -1,3 +1,4 @@
+import { runInSlices } from '../lib/async/in-slices.js'
 import type { Clock } from '../lib/async/clock.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { errorCode, MusterError } from '../lib/errors.js'
@@ -205,7 +206,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
 
   async save({ stale = false }: { readonly stale?: boolean } = {}): Promise<Snapshot> {
     if (!stale) await this.barrier()
-    return savedPart(await (await this.#opened()).load({ local: stale }))
+    return runInSlices(savedPart(await (await this.#opened()).load({ local: stale })))
   }
 
   async restore(entries: readonly SavedEntry[], savedAt?: SavedAt, acls?: AclScope): Promise<readonly string[]> {

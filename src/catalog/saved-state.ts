@@ -1,3 +1,4 @@
+import { filtering, visiting, type Work } from '../lib/async/in-slices.js'
 import { sameName } from '../lib/text/same-name.js'
 import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
@@ -63,14 +64,18 @@ export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
  * Filters a store's contents down to the snapshot tables. Each client agent is saved as an awaited node, because a
  * restore needs its port.
  */
-export function savedPart({ revision, entries }: Snapshot): Snapshot {
-  const saved = entries.flatMap(entry => (isSaved(entry.key) ? entry : asAwaitedNode(entry)))
-  return { revision, entries: [...new Map(saved.map(entry => [entry.key, entry])).values()] }
+export function* savedPart({ revision, entries }: Snapshot): Work<Snapshot> {
+  const saved = new Map<string, StoreEntry>()
+  yield* visiting(entries, stored => {
+    const entry = isSaved(stored.key) ? stored : asAwaitedNode(stored)
+    if (entry !== undefined) saved.set(entry.key, entry)
+  })
+  return { revision, entries: [...saved.values()] }
 }
 
-function asAwaitedNode(entry: StoreEntry): StoreEntry | [] {
+function asAwaitedNode(entry: StoreEntry): StoreEntry | undefined {
   const { info, state } = readEntry(entry, 'member', decodeMember) ?? {}
-  if (info === undefined || info.server || state === 'left') return []
+  if (info === undefined || info.server || state === 'left') return undefined
   const value = encodeAwaitedNode({ id: info.id, port: info.ports.lan, until: 0 })
   return { ...entry, key: awaitedNodeKey(info.id), value }
 }
@@ -135,37 +140,38 @@ const maxBytes = 1024 * 1024
  * last, because agents that remember it return as soon as it is written.
  * @param adoptsId whether the snapshot's cluster ID, if it has one, replaces the present one
  */
-export function restoreSteps(
+export function* restoreSteps(
   present: readonly StoreEntry[],
   saved: readonly SavedEntry[],
   adoptsId = false,
-): readonly Transaction[] {
+): Work<readonly Transaction[]> {
   const replacesId = adoptsId && clusterIdOf(saved) !== undefined
   const isRestored = ({ key }: SavedEntry): boolean => isSaved(key) && (replacesId || key !== clusterIdKey)
-  const target = new Map(saved.filter(isRestored).map(({ key, value }) => [key, value]))
-  const current = new Map(present.filter(isRestored).map(({ key, value }) => [key, value]))
-  const deletes = [...current.keys()]
-    .filter(key => !target.has(key))
-    .map((key): StoreWrite => ({ kind: 'delete', key }))
-    .sort(backwards)
-  const puts = [...target]
-    .filter(([key, value]) => !isEqual(current.get(key), value))
-    .map(([key, value]): Put => ({ kind: 'put', key, value }))
-    .sort(forwards)
-  return inSteps([...deletes, ...puts])
+  const target = yield* valuesByKey(yield* filtering(saved, isRestored))
+  const current = yield* valuesByKey(yield* filtering(present, isRestored))
+  const deletes = writesByTable()
+  yield* visiting(current.keys(), key => {
+    if (!target.has(key)) deletes.get(tableOf(key))?.push({ kind: 'delete', key })
+  })
+  const puts = writesByTable()
+  yield* visiting(target, ([key, value]) => {
+    if (!isEqual(current.get(key), value)) puts.get(tableOf(key))?.push({ kind: 'put', key, value })
+  })
+  return yield* inSteps([...[...deletes.values()].reverse(), ...puts.values()].flat())
 }
 
-type Put = Extract<StoreWrite, { kind: 'put' }>
+function* valuesByKey(entries: readonly SavedEntry[]): Work<ReadonlyMap<string, Uint8Array>> {
+  const values = new Map<string, Uint8Array>()
+  yield* visiting(entries, ({ key, value }) => values.set(key, value))
+  return values
+}
 
-/** Tables in dependency order. */
-const order = [...savedTables]
-const rank = (write: StoreWrite): number => (write.kind === 'delete-range' ? 0 : order.indexOf(tableOf(write.key)))
-const forwards = (a: StoreWrite, b: StoreWrite): number => rank(a) - rank(b)
-const backwards = (a: StoreWrite, b: StoreWrite): number => rank(b) - rank(a)
+/** Returns an empty list for each table, in dependency order. */
+const writesByTable = (): ReadonlyMap<string, StoreWrite[]> => new Map([...savedTables].map(table => [table, []]))
 
 const isEqual = (a: Uint8Array | undefined, b: Uint8Array): boolean => a !== undefined && Buffer.compare(a, b) === 0
 
-function inSteps(writes: readonly StoreWrite[]): readonly Transaction[] {
+function* inSteps(writes: readonly StoreWrite[]): Work<readonly Transaction[]> {
   const steps: Transaction[] = []
   let step: StoreWrite[] = []
   let bytes = 0
@@ -179,6 +185,7 @@ function inSteps(writes: readonly StoreWrite[]): readonly Transaction[] {
       step = []
       bytes = 0
       operations = 0
+      yield
     }
     step.push(write)
     bytes += size

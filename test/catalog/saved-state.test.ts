@@ -11,12 +11,15 @@ import {
 import { encodeNode, decodeNode } from '../../src/catalog/entry-codec.js'
 import { nodeKey } from '../../src/catalog/keys.js'
 import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state.js'
+import { runAtOnce } from '../../src/lib/async/in-slices.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, revision, type StoreEntry } from '../../src/store/index.js'
 import fc from '../support/fast-check.js'
 import { agentInfo, uuid } from '../cluster/membership/samples.js'
 import { openCatalog, kvData } from './samples.js'
+
+const stepsOf = (...args: Parameters<typeof restoreSteps>) => runAtOnce(restoreSteps(...args))
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']
 const entries = fc
@@ -38,7 +41,7 @@ void t.test('a snapshot restore makes the tables it covers equal to the snapshot
     fc.property(entries, entries, (present, saved) => {
       const state = new Map(present.map(({ key, value }) => [key, value]))
       const untouched = present.filter(({ key }) => !isSaved(key))
-      for (const { when, then } of restoreSteps(present, saved)) {
+      for (const { when, then } of stepsOf(present, saved)) {
         t.equal(when.length, 0)
         for (const write of then) {
           if (write.kind === 'put') {
@@ -67,9 +70,7 @@ void t.test('a snapshot restore writes entries in dependency order and deletes t
   })
   const some = ['session/s', 'check/n/c', 'service/n/s', 'node/n'].map(entry)
   const keys = (present: readonly StoreEntry[], saved: readonly StoreEntry[]): readonly string[] =>
-    restoreSteps(present, saved).flatMap(({ then }) =>
-      then.map(write => (write.kind === 'delete-range' ? '' : write.key)),
-    )
+    stepsOf(present, saved).flatMap(({ then }) => then.map(write => (write.kind === 'delete-range' ? '' : write.key)))
   t.strictSame(keys([], some), ['node/n', 'service/n/s', 'check/n/c', 'session/s'])
   t.strictSame(keys(some, []), ['session/s', 'check/n/c', 'service/n/s', 'node/n'])
   t.end()
@@ -83,13 +84,13 @@ void t.test('a snapshot restore is batched by size and count, and an oversized e
     modified: revision(2),
   })
   t.strictSame(
-    restoreSteps([], [large(1, 600_000), large(2, 600_000), large(3, 3_000_000), large(4, 10)]).map(
+    stepsOf([], [large(1, 600_000), large(2, 600_000), large(3, 3_000_000), large(4, 10)]).map(
       ({ then }) => then.length,
     ),
     [1, 1, 1, 1],
   )
   t.strictSame(
-    restoreSteps(
+    stepsOf(
       [],
       Array.from({ length: 230 }, (_, i) => large(i, 1)),
     ).map(({ then }) => then.length),

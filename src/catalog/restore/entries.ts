@@ -1,3 +1,4 @@
+import { visiting, type Work } from '../../lib/async/in-slices.js'
 import type { StoreEntry } from '../../store/index.js'
 import { tableOf } from '../keys.js'
 import { readEntry, type SavedEntry } from '../saved-state.js'
@@ -6,8 +7,10 @@ type Decode<Value> = (entry: StoreEntry) => Value
 
 /** The entries of a store or a snapshot, by key. Unreadable entries are treated as absent. */
 export class Entries extends Map<string, SavedEntry> {
-  static of(entries: readonly SavedEntry[]): Entries {
-    return new Entries(entries.map(entry => [entry.key, entry]))
+  static *of(entries: readonly SavedEntry[]): Work<Entries> {
+    const result = new Entries()
+    yield* visiting(entries, entry => result.set(entry.key, entry))
+    return result
   }
 
   ofTable(table: string): readonly SavedEntry[] {

@@ -1,3 +1,4 @@
+import { filtering, type Work } from '../../lib/async/in-slices.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { maxAbsenceMs, serfHealthCheckId } from '../../model/catalog/health.js'
@@ -54,16 +55,16 @@ const maxSavedAt = 2 ** 46
 
 type Reads = Pick<CatalogReads, 'revision' | 'members' | 'clusterId' | 'awaitedNodes'>
 
-/** @param now Unix milliseconds */
-export function planRestore(
+/** Reads `state` only before it first yields. @param now Unix milliseconds */
+export function* planRestore(
   state: Reads,
   present: readonly StoreEntry[],
   { entries: snapshot, savedAt, acls }: RestoreInput,
   now: number,
-): RestorePlan {
+): Work<RestorePlan> {
   const { members, clusterId, awaitedNodes } = state
   const memberId = (node: string): string | undefined => members.named(node).find(one => one.state !== 'left')?.info.id
-  const saved = Entries.of(forMembers(snapshot, memberId))
+  const adapted = forMembers(snapshot, memberId)
   const savedId = clusterIdOf(snapshot)
   const isOwn = savedId !== undefined && savedId === clusterId.get()
   const isAlone = members.count - members.countOf('left') <= 1
@@ -71,50 +72,56 @@ export function planRestore(
   const isRebuilt = isAlone && (!isOwn || awaitedNodes.count > 0)
   const isRecovery = isRebuilt && savedId !== undefined
 
-  const absent = nodesOfAgents(saved).filter(({ node }) => memberId(node) === undefined)
-  const awaited = isRecovery ? awaitedEntries(saved, absent, now) : present.filter(isAwaitedEntry)
-  const dead = isOwn && !isRecovery ? absent.filter(({ id }) => awaitedNodes.get(id) === undefined) : []
+  const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
+  const knowsHolders =
+    !isOtherStore && (savedId === undefined ? isSavedByMember(state, snapshot) : isOwn && !isRecovery)
+  const memberNodes = nodesIn(present).filter(({ node }) => memberId(node) !== undefined)
+  const otherNodes = nodesIn(adapted).filter(({ node }) => memberId(node) === undefined)
+  const unawaited = new Set(otherNodes.filter(({ id }) => awaitedNodes.get(id) === undefined))
+
+  const saved = yield* Entries.of(adapted)
+  const absent = otherNodes.filter(node => hasAgent(saved, node))
+  const awaited = isRecovery ? awaitedEntries(saved, absent, now) : yield* filtering(present, isAwaitedEntry)
+  const dead = isOwn && !isRecovery ? absent.filter(node => unawaited.has(node)) : []
   const deadNames = new Set(dead.map(({ node }) => node.toLowerCase()))
   const isOfDeadNode = (entry: SavedEntry): boolean =>
     dead.length > 0 && deadNames.has(readEntry(entry, 'service', decodeService)?.node.toLowerCase() ?? '')
 
-  retainEntriesOfMembers(saved, present, node => memberId(node) !== undefined)
-  const live = Entries.of(present)
+  yield* retainEntriesOfMembers(saved, present, memberNodes)
+  const live = yield* Entries.of(present)
   // A single server without a configured role has no cluster ID, and neither have the snapshots of early releases.
   const isOwnWithoutId = savedId === undefined && acls?.isFromConsul !== true && haveSameAcls(saved, live)
   const origin = isOwnWithoutId ? { isOwn: true, isRebuilt: false } : { isOwn, isRebuilt }
-  const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
-  const knowsHolders =
-    !isOtherStore && (savedId === undefined ? isSavedByMember(state, snapshot) : isOwn && !isRecovery)
   retainLocks(saved, live, knowsHolders)
   const lockDelay = knowsHolders ? undefined : delayForUnknownHolders(saved)
   const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, ...origin, now })
 
-  const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
+  const restored = yield* filtering(saved.values(), entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))
+  const steps = yield* restoreSteps(present, [...awaited, ...restored], isAlone)
   const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
-  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead, lockDelay, notes }
+  return { steps, skipTo, dead, lockDelay, notes }
 }
+
+const nodesIn = (entries: readonly SavedEntry[]): readonly Node[] =>
+  entries.filter(({ key }) => tableOf(key) === 'node').flatMap(entry => readEntry(entry, 'node', decodeNode) ?? [])
 
 /** Recognizes this cluster's own snapshot without a cluster ID: one of its servers is still a member. */
 const isSavedByMember = ({ members }: Reads, snapshot: readonly SavedEntry[]): boolean =>
-  snapshot
-    .flatMap(entry => readEntry(entry, 'node', decodeNode) ?? [])
-    .some(({ node, id }) => members.named(node).some(({ info }) => info.server && sameName(info.id, id)))
+  nodesIn(snapshot).some(({ node, id }) => members.named(node).some(({ info }) => info.server && sameName(info.id, id)))
 
 /**
  * Replaces the saved nodes, services and checks of the members with the present ones. Their agents own these entries,
  * and until the next full sync, DNS would otherwise serve instances that have failed or gone since the snapshot.
  */
-function retainEntriesOfMembers(
+function* retainEntriesOfMembers(
   saved: Map<string, SavedEntry>,
   present: readonly StoreEntry[],
-  isMember: (node: string) => boolean,
-): void {
-  const nodes = present.flatMap(entry => readEntry(entry, 'node', decodeNode)?.node ?? [])
-  const nodeKeys = new Set(nodes.filter(isMember).map(nodeKey))
+  memberNodes: readonly Node[],
+): Work<void> {
+  const nodeKeys = new Set(memberNodes.map(({ node }) => nodeKey(node)))
   const isOfMember = ({ key }: SavedEntry): boolean => nodeKeys.has(owningNodeKey(key) ?? '')
-  const retained = present.filter(isOfMember).map(entry => withSavedTags(entry, saved.get(entry.key)))
-  for (const entry of saved.values()) if (isOfMember(entry)) saved.delete(entry.key)
+  const retained = (yield* filtering(present, isOfMember)).map(entry => withSavedTags(entry, saved.get(entry.key)))
+  for (const { key } of yield* filtering(saved.values(), isOfMember)) saved.delete(key)
   for (const entry of retained) saved.set(entry.key, entry)
 }
 
@@ -148,10 +155,8 @@ function revisionAbove(savedAt: SavedAt, now: number): Revision | undefined {
 const isAwaitedEntry = ({ key }: SavedEntry): boolean => tableOf(key) === 'awaited-node'
 
 /** Mirrored nodes have a liveness check too, but their agents belong to Consul. */
-const nodesOfAgents = (saved: ReadonlyMap<string, SavedEntry>): readonly Node[] =>
-  [...saved.values()]
-    .flatMap(entry => readEntry(entry, 'node', decodeNode) ?? [])
-    .filter(({ node, origin }) => origin === undefined && saved.has(checkKey(node, serfHealthCheckId)))
+const hasAgent = (saved: ReadonlyMap<string, SavedEntry>, { node, origin }: Node): boolean =>
+  origin === undefined && saved.has(checkKey(node, serfHealthCheckId))
 
 function awaitedEntries(
   saved: ReadonlyMap<string, SavedEntry>,

@@ -1,3 +1,4 @@
+import { runInSlices } from '../../lib/async/in-slices.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import type { Revision, Store, Transaction } from '../../store/index.js'
@@ -28,7 +29,7 @@ export async function restoreSnapshot(deps: RestoreDeps, input: RestoreInput, no
   await endSessions(deps, dropped, 'it is not in the restored snapshot')
 
   const { entries, revision } = await store.load()
-  const { steps, dead, skipTo, lockDelay, notes } = planRestore(catalog, entries, input, now)
+  const { steps, dead, skipTo, lockDelay, notes } = await runInSlices(planRestore(catalog, entries, input, now))
   if (skipTo !== undefined) store.skipTo?.(skipTo)
   if (lockDelay !== undefined) await catalog.execute(delayAllLocks(lockDelay))
   for (const step of steps) await commitStep(deps, step, revision)

@@ -49,12 +49,18 @@ export function runAtOnce<Result>(work: Work<Result>): Result {
   for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value
 }
 
-export function* filtering<Item>(items: Iterable<Item>, isSelected: (item: Item) => boolean): Work<Item[]> {
-  const selected: Item[] = []
+export function* visiting<Item>(items: Iterable<Item>, visit: (item: Item) => void): Work<void> {
   let count = 0
   for (const item of items) {
-    if (isSelected(item)) selected.push(item)
+    visit(item)
     if (++count % sliceSize === 0) yield
   }
+}
+
+export function* filtering<Item>(items: Iterable<Item>, isSelected: (item: Item) => boolean): Work<Item[]> {
+  const selected: Item[] = []
+  yield* visiting(items, item => {
+    if (isSelected(item)) selected.push(item)
+  })
   return selected
 }
