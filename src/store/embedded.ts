@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { systemClock, type Clock } from '../lib/async/clock.js'
 import { GroupCommit } from '../lib/async/group-commit.js'
-import { forEachInSlices } from '../lib/async/in-slices.js'
+import { forEachInSlices, runInSlices, visiting, type Work } from '../lib/async/in-slices.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { MusterError } from '../lib/errors.js'
 import { evaluateBatch, type BatchResult, type FinalState, type KeyState, type BatchRequest } from './evaluate-batch.js'
@@ -177,7 +177,7 @@ export class EmbeddedStore implements Store {
   }
 
   async #run(requests: readonly BatchRequest[]): Promise<BatchResult['outcomes']> {
-    const result = evaluateBatch(requests, {
+    const evaluation = evaluateBatch(requests, {
       revision: this.#hub.revision,
       skippedTo: this.#skippedTo,
       key: key => this.#index.get(key),
@@ -185,14 +185,18 @@ export class EmbeddedStore implements Store {
       isLeaseAlive: lease => this.#leases.isAlive(lease),
       keysOfLease: lease => this.#leases.keys(lease),
     })
+    const result = await runInSlices(evaluation)
     if (result.changes.length > 0)
       await this.#engine.write(result.finalStates, result.revision, lease => this.#leases.ttl(lease))
-    this.#applyResult(result)
+    await runInSlices(this.#applyResult(result))
     return result.outcomes
   }
 
-  #applyResult({ finalStates, deletedLeases, changes, revision }: BatchResult): void {
-    for (const [key, final] of finalStates) this.#setState(key, final?.state)
+  /** Only the next batch reads the index, so it may change in slices. Watchers get all changes at once. */
+  *#applyResult({ finalStates, deletedLeases, changes, revision }: BatchResult): Work<void> {
+    yield* visiting(finalStates, ([key, final]) => {
+      this.#setState(key, final?.state)
+    })
     for (const lease of deletedLeases) this.#leases.forget(lease)
     if (changes.length > 0) this.#hub.publish({ revision, changes })
   }

@@ -1,3 +1,4 @@
+import { visiting, type Work } from '../lib/async/in-slices.js'
 import type { MusterError } from '../lib/errors.js'
 import { leaseLost } from './errors.js'
 import { isKeyInRange } from './key-order.js'
@@ -59,13 +60,17 @@ export interface BatchResult {
 /**
  * Evaluates requests in order, each seeing the effects of the previous ones. As in etcd, every request with an
  * effective write gets its own revision. A request that is invalid or fails its conditions has no effect, including on
- * the other requests.
+ * the other requests. The keys of `before` must not change until the work ends.
  */
-export function evaluateBatch(requests: readonly BatchRequest[], before: StateBeforeBatch): BatchResult {
+export function* evaluateBatch(requests: readonly BatchRequest[], before: StateBeforeBatch): Work<BatchResult> {
   const evaluator = new BatchEvaluator(before)
-  const outcomes = requests.map(request =>
-    request.kind === 'transaction' ? evaluator.transaction(request.transaction) : evaluator.deleteLease(request.lease),
-  )
+  const outcomes: (Committed | MusterError)[] = []
+  for (const request of requests)
+    outcomes.push(
+      yield* request.kind === 'transaction'
+        ? evaluator.transaction(request.transaction)
+        : evaluator.deleteLease(request.lease),
+    )
   return {
     revision: evaluator.revision,
     outcomes,
@@ -87,19 +92,19 @@ class BatchEvaluator {
     this.revision = before.revision
   }
 
-  transaction(transaction: Transaction): Committed | MusterError {
+  *transaction(transaction: Transaction): Work<Committed | MusterError> {
     const error = this.#validate(transaction)
     if (error !== undefined) return error
     const ok = transaction.when.every(condition => this.#holds(condition))
-    if (ok) this.#apply(transaction.then)
+    if (ok) yield* this.#apply(transaction.then)
     return { ok, revision: this.revision }
   }
 
-  deleteLease(lease: LeaseId): Committed {
+  *deleteLease(lease: LeaseId): Work<Committed> {
     const candidates = new Set([...this.#before.keysOfLease(lease), ...this.finalStates.keys()])
     const attached = [...candidates].filter(key => this.#state(key)?.lease === lease)
     this.deletedLeases.add(lease)
-    this.#apply(attached.map(key => ({ kind: 'delete', key })))
+    yield* this.#apply(attached.map(key => ({ kind: 'delete', key })))
     return { ok: true, revision: this.revision }
   }
 
@@ -136,13 +141,16 @@ class BatchEvaluator {
   }
 
   /** A transaction never writes a key twice, so its writes are independent. */
-  #apply(writes: readonly StoreWrite[]): void {
+  *#apply(writes: readonly StoreWrite[]): Work<void> {
     const revision = asRevision(Math.max(this.revision, this.#before.skippedTo ?? 0) + 1)
     const before = this.changes.length
     for (const write of writes) {
       if (write.kind === 'put') this.#put(write, revision)
       else if (write.kind === 'delete') this.#delete(write.key, revision)
-      else for (const key of this.#keysBetween(write.from, write.to)) this.#delete(key, revision)
+      else
+        yield* visiting(this.#keysBetween(write.from, write.to), key => {
+          this.#delete(key, revision)
+        })
     }
     if (this.changes.length > before) this.revision = revision
   }

@@ -77,18 +77,19 @@ export class WriteSet {
   #addRange(range: RangeDelete): void {
     const outer = this.#rangeOf(range.from)
     if (outer !== undefined && outer.from !== range.from) return
-    const keys = new Set(range.keys)
+    const earlier: string[] = []
     for (const [from, inner] of this.#ranges) {
       if (!inRange(range, from)) continue
-      for (const key of inner.keys) keys.add(key)
+      for (const key of inner.keys) earlier.push(key)
       this.#ranges.delete(from)
     }
     for (const [key, write] of this.#writes) {
       if (!inRange(range, key)) continue
-      if (write.kind === 'delete') keys.add(key)
+      if (write.kind === 'delete') earlier.push(key)
       this.#writes.delete(key)
     }
-    this.#ranges.set(range.from, { ...range, keys: [...keys] })
+    const keys = earlier.length === 0 ? range.keys : [...new Set([...range.keys, ...earlier])]
+    this.#ranges.set(range.from, { ...range, keys })
   }
 
   #splitRange({ from, to, keys }: RangeDelete): void {
