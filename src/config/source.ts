@@ -1,3 +1,4 @@
+import { runAtOnce, type Work } from '../lib/async/in-slices.js'
 import type { ConfigLoad } from './config-load.js'
 import { cached } from './decide/computations.js'
 import { decide, type Decision } from './decide/decide.js'
@@ -18,7 +19,7 @@ export type Trigger =
   /** Reads nothing. */
   | { readonly cause: 'timer' | 'known-services'; readonly now: number }
 
-/** Holds the last scan and the memory of one agent, and persists that memory. Reads are synchronous. */
+/** Holds the last scan and the memory of one agent, and persists that memory. */
 export class ConfigSource {
   readonly #input: SourceInput
   readonly #compute = cached()
@@ -33,21 +34,29 @@ export class ConfigSource {
   /** Makes the first load, with what an earlier process has stored. Never throws because of a file. */
   start(): ConfigLoad {
     const stored = new Map(this.#input.lastGood.all().map(({ path, text }) => [path, text]))
-    this.#disk = scan(this.#disk, 'all', { lastRead: () => undefined, hasLastGood: path => stored.has(path) })
+    const earlier = { lastRead: () => undefined, hasLastGood: (path: string) => stored.has(path) }
+    this.#disk = runAtOnce(scan(this.#disk, 'all', earlier))
     this.#memory = decodeMemory(stored, this.#disk)
     return this.commit(this.#decide(this.#disk, 'start', 0))
   }
 
   /** Returns what should run. The caller must apply it, because it becomes the last good content. */
   load(trigger: Trigger): ConfigLoad {
-    return this.commit(this.prepare(trigger))
+    return this.commit(runAtOnce(this.prepare(trigger)))
   }
 
-  /** The first half of {@link load}. The caller may discard the decision, or commit it before any other. */
-  prepare(trigger: Trigger): Decision {
-    if (trigger.cause === 'reload') this.#disk = this.#scan('all')
-    if (trigger.cause === 'file-event') this.#disk = this.#scan(trigger.changed)
-    return this.#decide(this.#disk, trigger.cause, trigger.now)
+  /**
+   * The first half of {@link load}. The caller may discard the decision, or commit it before any other. While the work
+   * is interrupted, only loads that read nothing may run.
+   */
+  *prepare(trigger: Trigger): Work<Decision> {
+    if (trigger.cause === 'reload') this.#disk = yield* this.#scan('all')
+    if (trigger.cause === 'file-event') this.#disk = yield* this.#scan(trigger.changed)
+    const memory = this.#memory
+    const decision = this.#decide(this.#disk, trigger.cause, trigger.now)
+    // Applying the decision takes about as long as making it.
+    yield
+    return memory === this.#memory ? decision : this.#decide(this.#disk, trigger.cause, trigger.now)
   }
 
   commit({ memory, writes, load }: Decision): ConfigLoad {
@@ -58,7 +67,7 @@ export class ConfigSource {
 
   /** Returns what a requested reload would, and changes nothing. */
   plan(now: number): ConfigLoad {
-    return this.#decide(this.#scan('all'), 'reload', now).load
+    return this.#decide(runAtOnce(this.#scan('all')), 'reload', now).load
   }
 
   /** The config paths that are directories, and the other directories that their symbolic links point into. */
@@ -83,7 +92,7 @@ export class ConfigSource {
     return listDifferences(this.#disk)
   }
 
-  #scan(changed: Changed): Disk {
+  #scan(changed: Changed): Work<Disk> {
     const { files } = this.#memory
     return scan(this.#disk, changed, {
       lastRead: path => files.get(path)?.file,

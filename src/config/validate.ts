@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { runAtOnce } from '../lib/async/in-slices.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import { capped } from './read/diagnostic-limit.js'
@@ -53,7 +54,7 @@ interface FirstLoad extends ConfigLoad {
 
 /** Loads files as an agent would at its first start. */
 export function loadWithoutMemory(input: ConfigInput): FirstLoad {
-  const disk = scan(unscannedDisk(input), 'all', { lastRead: () => undefined, hasLastGood: () => false })
+  const disk = runAtOnce(scan(unscannedDisk(input), 'all', { lastRead: () => undefined, hasLastGood: () => false }))
   const none = new Set<string>()
   const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none })
   return { ...load, contents: disk.files.map(({ content }) => content) }

@@ -1,4 +1,5 @@
 import path from 'node:path'
+import { visiting, type Work } from '../../lib/async/in-slices.js'
 import { mapReusing } from '../../lib/data/memo-list.js'
 import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { sameData } from '../../lib/data/plain-data.js'
@@ -28,8 +29,10 @@ interface ScanContext {
 
 type Files = Pick<Disk, 'roots' | 'files' | 'byPath' | 'skipped'>
 
+const filesPerSlice = 100
+
 /** Reads and parses what has changed since `previous`, with as few reads as possible. */
-export function scan(previous: Disk, changed: Changed, earlier: EarlierLoads): Disk {
+export function* scan(previous: Disk, changed: Changed, earlier: EarlierLoads): Work<Disk> {
   const { process } = previous
   // A deployment writes its revision last, so every file that is examined after this read is at least as new.
   const read = readRevisionFiles(process.paths)
@@ -38,41 +41,50 @@ export function scan(previous: Disk, changed: Changed, earlier: EarlierLoads): D
   const common = { process, revisionFiles, lookup: pathLookup() }
   if (changed === 'all' || revisionFiles !== previous.revisionFiles) {
     const expandAgain = (file: DiskFile): DiskFile => withCurrentReferences(file, process)
-    return { ...common, ...scanAll(context, expandAgain), fragments: previous.fragments.map(expandAgain) }
+    return { ...common, ...(yield* scanAll(context, expandAgain)), fragments: previous.fragments.map(expandAgain) }
   }
-  const files = scanChanged(changed, context) ?? scanAll(context, file => file)
+  const files = (yield* scanChanged(changed, context)) ?? (yield* scanAll(context, file => file))
   return { ...common, ...files, fragments: previous.fragments }
 }
 
 /** Reads only the changed files. Returns undefined if one of them is gone, or if other files may be affected. */
-function scanChanged(changed: ReadonlySet<string>, context: ScanContext): Files | undefined {
+function* scanChanged(changed: ReadonlySet<string>, context: ScanContext): Work<Files | undefined> {
   const { previous } = context
   const { format } = previous.process
   const roots = addNames(previous.roots, changed, previous.byPath, format)
   if (roots === undefined) return undefined
   const found = new Map<string, DiskFile>()
-  const read = (listed: ListedFile): DiskFile | undefined => {
-    const file = scanFile(listed, true, context)
+  const listed = listedFiles(roots)
+  const added: ListedFile[] = []
+  const before = { items: listedFiles(previous.roots), results: previous.files }
+  const files = mapReusing<ListedFile, DiskFile | undefined>(listed, before, file => void added.push(file))
+  const readAt = (position: number, entry: ListedFile): void => {
+    const file = scanFile(entry, true, context)
     if (file !== undefined) found.set(file.path, file)
-    return file
+    files[position] = file
   }
-  const files = mapReusing(listedFiles(roots), { items: listedFiles(previous.roots), results: previous.files }, read)
-  for (const file of pathsOf(changed, roots)) {
+  const readAdded = (file: ListedFile): void => {
+    readAt(listed.indexOf(file), file)
+  }
+  const readKnown = (file: string): void => {
     const known = previous.byPath.get(file)
-    if (known !== undefined) files[files.indexOf(known)] = read(known)
+    if (known !== undefined) readAt(files.indexOf(known), known)
   }
+  yield* visiting(added, readAdded, filesPerSlice)
+  yield* visiting(pathsOf(changed, roots), readKnown, filesPerSlice)
   if (!files.every(file => file !== undefined)) return undefined
   const byPath = OverlayMap.of(previous.byPath, found)
   return { roots, files, byPath, skipped: skippedEntries(roots, previous.skipped, format) }
 }
 
 /** Lists all roots, and reads the files that are new, have another signature or are among the changed ones. */
-function scanAll(context: ScanContext, finish: (file: DiskFile) => DiskFile): Files {
+function* scanAll(context: ScanContext, finish: (file: DiskFile) => DiskFile): Work<Files> {
   const { previous, changed } = context
   const { format } = previous.process
   const listed = previous.roots.map(root => listRoot(root, format, changed === 'all'))
   const forced = changed === 'all' ? new Set<string>() : pathsOf(changed, listed)
-  const scanned = listed.map(root => scanRoot(root, forced, context))
+  const scanned: ScannedRoot[] = []
+  for (const root of listed) scanned.push(yield* scanRoot(root, forced, context))
   const roots = scanned.map(({ root }) => root)
   const files = distinctFiles(scanned).map(finish)
   const byPath = new Map(files.map(file => [file.path, file]))
@@ -84,17 +96,18 @@ interface ScannedRoot {
   readonly files: readonly DiskFile[]
 }
 
-function scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext): ScannedRoot {
+function* scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext): Work<ScannedRoot> {
   const { previous, changed } = context
   if (isFailingDirectory(root)) return withPreviousFiles(root, previous)
   const files: DiskFile[] = []
   const gone = new Set<ListedFile>()
-  for (const listed of root.listing.files) {
+  const read = (listed: ListedFile): void => {
     const file = scanFile(listed, forced.has(listed.path), context)
     if (file !== undefined) files.push(file)
     else if (root.listing.folder) gone.add(listed)
     else files.push(missingFile(listed))
   }
+  yield* visiting(root.listing.files, read, filesPerSlice)
   if (gone.size === 0) return { root, files }
   // The files may be gone because their directory has just disappeared.
   const relisted = listRoot(root, previous.process.format, changed === 'all')

@@ -49,11 +49,12 @@ export function runAtOnce<Result>(work: Work<Result>): Result {
   for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value
 }
 
-export function* visiting<Item>(items: Iterable<Item>, visit: (item: Item) => void): Work<void> {
+/** @param size items between two yields; lower it if an item is costly */
+export function* visiting<Item>(items: Iterable<Item>, visit: (item: Item) => void, size = sliceSize): Work<void> {
   let count = 0
   for (const item of items) {
     visit(item)
-    if (++count % sliceSize === 0) yield
+    if (++count % size === 0) yield
   }
 }
 

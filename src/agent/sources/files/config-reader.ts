@@ -1,5 +1,6 @@
 import type { ConfigLoad, ConfigSource, LoadedFile } from '../../../config/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { runInSlices, type Work } from '../../../lib/async/in-slices.js'
 import { pause } from '../../../lib/async/pause.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
@@ -37,16 +38,25 @@ export class ConfigReader {
    */
   async loadChanges<Result>(changed: ReadonlySet<string>, apply: (load: ConfigLoad) => Result): Promise<Result> {
     const { source, clock } = this.#deps
-    const prepare = () => source.prepare({ cause: 'file-event', changed, now: clock.monotonic() })
-    let decision = prepare()
     let previous: ConfigLoad | undefined
-    for (let attempt = 1; attempt < maxReadAttempts && !this.#isClosed; attempt++) {
-      if (!mayBeUnfinished(decision.load, previous, changed)) break
+    for (let attempt = 1; ; attempt++) {
+      const work = source.prepare({ cause: 'file-event', changed, now: clock.monotonic() })
+      const applied = await runPrepared(work, decision => {
+        const isLast = attempt === maxReadAttempts || this.#isClosed
+        if (isLast || !mayBeUnfinished(decision.load, previous, changed))
+          return { result: apply(source.commit(decision)) }
+        previous = decision.load
+        return undefined
+      })
+      if (applied !== undefined) return applied.result
       await pause(clock, partialWriteMs)
-      previous = decision.load
-      decision = prepare()
     }
-    return apply(source.commit(decision))
+  }
+
+  /** Loads all files, and calls `apply` at once. */
+  async loadAll<Result>(now: number, apply: (load: ConfigLoad) => Result): Promise<Result> {
+    const { source } = this.#deps
+    return runPrepared(source.prepare({ cause: 'reload', now }), decision => apply(source.commit(decision)))
   }
 
   /** Call it with every load that is applied, including the first one. */
@@ -80,6 +90,17 @@ export class ConfigReader {
       else this.#retry(paths)
     })
   }
+}
+
+/** Calls `use` in the slice in which the work ends, so that no other load comes between a decision and its commit. */
+function runPrepared<Decision, Result>(
+  work: Work<Decision>,
+  use: (decision: Decision) => Result,
+): Result | Promise<Result> {
+  function* both(): Work<Result> {
+    return use(yield* work)
+  }
+  return runInSlices(both())
 }
 
 /** Whether a saved file has an error and differs from the `previous` attempt, or another program has it open. */

@@ -12,7 +12,7 @@ export interface ReloadRequest {
 /** Runs one reload at a time. The requests that arrive meanwhile share the next reload and its report. */
 export class ReloadQueue {
   readonly #reload: (request: ReloadRequest) => Promise<ReloadReport>
-  #waiting: (ReloadRequest & { readonly done: Deferred<ReloadReport> }) | undefined
+  #waiting: (ReloadRequest & { readonly changed: Set<string>; readonly done: Deferred<ReloadReport> }) | undefined
   #current: Promise<unknown> = Promise.resolve()
   #state: 'new' | 'idle' | 'busy' | 'closed' = 'new'
 
@@ -38,9 +38,11 @@ export class ReloadQueue {
   add({ cause, changed }: ReloadRequest): Promise<ReloadReport> {
     const earlier = this.#waiting
     const done = earlier?.done ?? deferred<ReloadReport>()
+    const allChanged = earlier?.changed ?? new Set<string>()
+    for (const path of changed) allChanged.add(path)
     this.#waiting = {
       cause: earlier === undefined || earlier.cause === 'file' ? cause : earlier.cause,
-      changed: new Set([...(earlier?.changed ?? []), ...changed]),
+      changed: allChanged,
       done,
     }
     if (this.#state === 'idle') this.#runNext()

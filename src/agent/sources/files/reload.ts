@@ -171,7 +171,7 @@ export class Reloader {
     }
     if (cause === 'file' && changed.size > 0) return this.#reader.loadChanges(changed, apply)
     if (cause === 'file') return apply(source.load({ cause: 'timer', now: started }))
-    const report = apply(source.load({ cause: 'reload', now: started }))
+    const report = await this.#reader.loadAll(started, apply)
     // Only a requested reload waits for the sync. The next file change may arrive before a slow catalog responds.
     return (await pushed()) ? report : { ...report, isUnsynced: true }
   }
