@@ -10,6 +10,7 @@ import {
   type SyncRequest,
 } from '../../catalog/index.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
+import { visiting, type Work } from '../../lib/async/in-slices.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { LocalCheck, HealthReads } from '../api.js'
 import { originText } from '../sources/source.js'
@@ -51,6 +52,40 @@ export interface SyncComparison {
 export interface CompareOptions {
   readonly ignoreOutput: boolean
   readonly consulService: ConsulService
+  /** Entries that need no comparison; see {@link findSynced}. */
+  readonly synced?: EntryIds
+}
+
+export interface EntryIds {
+  readonly services: Set<string>
+  readonly checks: Set<string>
+}
+
+const entriesPerSlice = 250
+
+/**
+ * Returns the entries that the catalog has in their local version, so that {@link compare} has little left to do. The
+ * caller must remove the entries that change while the work is interrupted.
+ */
+export function* findSynced(
+  local: HealthReads,
+  remote: NodeContents,
+  node: string,
+  ignoreOutput: boolean,
+): Work<EntryIds> {
+  const synced = { services: new Set<string>(), checks: new Set<string>() }
+  const visitService = (stored: Service): void => {
+    const definition = local.services().get(stored.id)?.definition
+    if (definition !== undefined && sameService(stored, serviceData(node, definition))) synced.services.add(stored.id)
+  }
+  const visitCheck = (stored: Check): void => {
+    const check = local.checks().get(stored.id)
+    if (check === undefined || hasOldTags(stored, check, local)) return
+    if (sameCheck(stored, checkData(node, check), ignoreOutput)) synced.checks.add(stored.id)
+  }
+  yield* visiting(remote.services, visitService, entriesPerSlice)
+  yield* visiting(remote.checks, visitCheck, entriesPerSlice)
+  return synced
 }
 
 export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
@@ -90,6 +125,7 @@ function compareServices(local: HealthReads, remote: NodeContents, node: string,
   const corrections: Correction[] = []
   const tags = new Map<string, readonly string[]>()
   for (const [id, { definition, origin }] of local.services()) {
+    if (options.synced?.services.has(id) === true) continue
     const stored = remoteById.get(id)
     const adoptsTags = stored !== undefined && definition.enableTagOverride && !sameData(stored.tags, definition.tags)
     if (adoptsTags) tags.set(id, stored.tags)
@@ -129,7 +165,7 @@ function compareChecks(local: HealthReads, remote: NodeContents, node: string, o
   const corrections: Correction[] = []
   for (const check of local.checks().values()) {
     const { id } = check
-    if (id === serfHealthCheckId) continue
+    if (id === serfHealthCheckId || options.synced?.checks.has(id) === true) continue
     const stored = remoteById.get(id)
     const desired = checkData(node, check)
     const same = stored !== undefined && sameCheck(stored, desired, options.ignoreOutput)

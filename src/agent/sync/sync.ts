@@ -3,6 +3,7 @@ import type { ServiceDefinition } from '../../config/index.js'
 import type { CheckStatus } from '../../model/catalog/health.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
+import { runInSlices } from '../../lib/async/in-slices.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
@@ -13,7 +14,16 @@ import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { WatchedHealth } from '../health-state.js'
 import type { LocalChange } from '../local-state.js'
-import { compare, isEmpty, removalsOfRenamed, sameNode, union, type Correction, type ConsulService } from './compare.js'
+import {
+  compare,
+  findSynced,
+  isEmpty,
+  removalsOfRenamed,
+  sameNode,
+  union,
+  type Correction,
+  type ConsulService,
+} from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
 import { entryName, SyncDenials, type SyncEntry } from './denial-log.js'
@@ -320,16 +330,19 @@ export class Sync {
     const started = clock.monotonic()
     const fullRequests = this.#fullRequests
     const remote = await this.#writer.read()
-    const { changes, corrections, tags } = compare(local, remote, desired, {
-      ignoreOutput: this.#deps.checkUpdateInterval() > 0,
-      consulService,
-    })
-    for (const [id, foreign] of tags) if (!services.has(id)) local.adoptTags(id, foreign)
+    const ignoreOutput = this.#deps.checkUpdateInterval() > 0
+    const synced = await runInSlices(findSynced(local, remote, desired.node, ignoreOutput))
+    for (const id of this.#services) synced.services.delete(id)
+    for (const id of this.#checks) synced.checks.delete(id)
+    const { changes, corrections, tags } = compare(local, remote, desired, { ignoreOutput, consulService, synced })
+    for (const [id, foreign] of tags) if (!services.has(id) && !this.#services.has(id)) local.adoptTags(id, foreign)
     const all = union(changes, localChanges(this.#deps, services, checks))
     const isNodeCurrent = sameNode(remote, desired)
     // A previously denied entry is not an external change.
     const isAllowed = (entry: SyncEntry): boolean => !this.#denials.has(entry)
-    const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
+    const isLocal = (entry: SyncEntry): boolean =>
+      isLocalChange(entry, services, checks) || isLocalChange(entry, this.#services, this.#checks)
+    const external = corrections.filter(({ entry }) => !isLocal(entry) && isAllowed(entry))
     this.#denials.record('all', await this.#writer.write(all, !isNodeCurrent))
     const outdated = removalsOfRenamed(all, remote, id => !isAllowed({ kind: 'service', id }))
     if (!isEmpty(outdated)) await this.#writer.write(outdated, false)
