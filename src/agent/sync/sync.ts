@@ -24,6 +24,7 @@ import {
   type Correction,
   type ConsulService,
 } from './compare.js'
+import { isLocalChange, logCorrections } from './corrections.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
 import { entryName, SyncDenials, type SyncEntry } from './denial-log.js'
@@ -64,8 +65,6 @@ const retryMs = { min: 1000, max: 8000 }
  */
 const serverStagger = 3_000
 const largeCluster = 128
-/** Maximum corrections logged individually per full sync. The rest are counted. */
-const loggedCorrections = 50
 
 /**
  * Anti-entropy: keeps this node's catalog entries equal to the local state. Local changes are pushed immediately,
@@ -368,20 +367,8 @@ export class Sync {
     this.#resolveFirstSync = undefined
   }
 
-  /** Logs corrections. During the first sync, additions are expected and only removals are logged. */
   #report(corrections: readonly Correction[]): void {
-    const reported = this.#syncedFully
-      ? corrections
-      : corrections.filter(({ reason }) => reason === 'registered by someone else')
-    this.#corrections.add(reported.length)
-    const { log } = this.#deps
-    for (const correction of reported.slice(0, loggedCorrections)) {
-      const entry = entryName(correction.entry)
-      if (this.#syncedFully) log.warn('corrected an entry of this node in the catalog', { ...correction, entry })
-      else log.info('removed an entry of this node that is not declared any more', { entry })
-    }
-    if (reported.length > loggedCorrections)
-      log.warn('corrected more entries of this node in the catalog', { count: reported.length - loggedCorrections })
+    this.#corrections.add(logCorrections(this.#deps.log, corrections, !this.#syncedFully))
   }
 
   /** Never postpones a full sync, which a steady stream of changes would do forever. */
@@ -401,9 +388,6 @@ export class Sync {
       })
   }
 }
-
-const isLocalChange = ({ kind, id }: SyncEntry, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
-  kind === 'service' ? services.has(id) : checks.has(id)
 
 /** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
 const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)
