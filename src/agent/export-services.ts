@@ -1,7 +1,7 @@
 // Selects the API registrations that a config file can take over.
 import fs from 'node:fs/promises'
 import { exportedFile, whyNotExportable, type ServiceDefinition } from '../config/index.js'
-import { mapInSlices } from '../lib/async/in-slices.js'
+import { mapping, runInSlices } from '../lib/async/in-slices.js'
 import { MusterError } from '../lib/errors.js'
 import type { AgentApi } from './api.js'
 import { DeclaredIndex } from './reconcile/declared-index.js'
@@ -29,16 +29,22 @@ interface ServiceExport {
 export async function exportServices(agent: ExportSource, tokens: FallbackTokens): Promise<ServiceExport> {
   await assertNoEmptiedFile(agent)
   const files = new DeclaredIndex(fileKind, agent.declared)
-  const candidates = await mapInSlices(apiServices(agent), service => ({
-    service,
-    reason: whyDuplicate(files, service) ?? whyNotExportable(service, agent.settings),
-  }))
+  const candidates = await runInSlices(
+    mapping(
+      apiServices(agent),
+      service => ({
+        service,
+        reason: whyDuplicate(files, service) ?? whyNotExportable(service, agent.settings),
+      }),
+      1,
+    ),
+  )
   const services = candidates.filter(({ reason }) => reason === undefined).map(({ service }) => service)
   const skipped = candidates.flatMap(({ service, reason }) =>
     reason === undefined ? [] : [`service "${service.id}" is not exported: ${reason}`],
   )
   const { text, variables } = await exportedFile(
-    await mapInSlices(services, service => withNeededTokens(service, tokens)),
+    await runInSlices(mapping(services, service => withNeededTokens(service, tokens), 1)),
     agent.expansion,
   )
   const warnings = [...services.flatMap(service => takeoverWarnings(service, tokens)), ...otherCheckWarnings(agent)]

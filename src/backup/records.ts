@@ -1,4 +1,4 @@
-import { forEachInSlices } from '../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../lib/async/in-slices.js'
 import type { ByteReader } from './byte-reader.js'
 import { readConsulState } from './consul-state.js'
 import type { ConsulRecord, SnapshotRecord } from './types.js'
@@ -16,7 +16,7 @@ const recordBytes = ({ key, value }: SnapshotRecord): number => headerBytes + Bu
 /** Returns the total length of what {@link packRecords} yields. */
 export async function packedSize(records: readonly SnapshotRecord[]): Promise<number> {
   let size = magic.length
-  await forEachInSlices(records, record => (size += recordBytes(record)))
+  await runInSlices(visiting(records, record => (size += recordBytes(record))))
   return size
 }
 

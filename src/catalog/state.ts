@@ -1,6 +1,6 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
-import { forEachInSlices } from '../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../lib/async/in-slices.js'
 import { revision, type ChangeBatch, type Revision, type Snapshot } from '../store/index.js'
 import type { CatalogReads } from './api.js'
 import type { HealthReads } from './service-health.js'
@@ -69,17 +69,21 @@ export class CatalogState extends WithTables implements CatalogReads {
     const touched = new TouchedTopics()
     touched.at = snapshot.revision
     try {
-      await forEachInSlices(snapshot.entries, entry => {
-        next.apply({ kind: 'put', entry }, touched)
-      })
+      await runInSlices(
+        visiting(snapshot.entries, entry => {
+          next.apply({ kind: 'put', entry }, touched)
+        }),
+      )
       while (backlog.length > 0) {
         const batches = backlog.splice(0)
         touched.at = batches.at(-1)?.revision ?? touched.at
-        await forEachInSlices(
-          batches.flatMap(batch => batch.changes),
-          change => {
-            next.apply(change, touched)
-          },
+        await runInSlices(
+          visiting(
+            batches.flatMap(batch => batch.changes),
+            change => {
+              next.apply(change, touched)
+            },
+          ),
         )
       }
     } finally {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { systemClock, type Clock } from '../lib/async/clock.js'
 import { GroupCommit } from '../lib/async/group-commit.js'
-import { forEachInSlices, runInSlices, visiting, type Work } from '../lib/async/in-slices.js'
+import { runInSlices, visiting, type Work } from '../lib/async/in-slices.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { MusterError } from '../lib/errors.js'
 import { evaluateBatch, type BatchResult, type FinalState, type KeyState, type BatchRequest } from './evaluate-batch.js'
@@ -105,7 +105,7 @@ export class EmbeddedStore implements Store {
   load(): Promise<Snapshot> {
     return this.#batches.between(async () => {
       const entries: StoreEntry[] = []
-      await forEachInSlices(this.#engine.entries(0), entry => entries.push(entry))
+      await runInSlices(visiting(this.#engine.entries(0), entry => entries.push(entry)))
       return { revision: this.#hub.revision, entries }
     })
   }

@@ -5,7 +5,7 @@ import { sliceSize } from '../../src/lib/async/in-slices.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
 import { openMemoryStore, type ChangeBatch, type Store } from '../../src/store/index.js'
 
-const nodeCount = 5 * sliceSize
+const nodeCount = 10 * sliceSize
 
 const addNode = (writer: Catalog, node: string) => writer.execute(register({ node, address: '10.0.0.1' }))
 

@@ -1,5 +1,5 @@
 import JSON5 from 'json5'
-import { mapInSlices } from '../../lib/async/in-slices.js'
+import { mapping, runInSlices } from '../../lib/async/in-slices.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { isFromClientLibrary } from '../../model/catalog/client-library.js'
@@ -40,14 +40,22 @@ export async function exportedFile(
   expansion: { readonly expandsEnv: boolean; readonly secrets: SecretMask },
 ): Promise<{ readonly text: string; readonly variables: readonly string[] }> {
   const references = new SecretReferences(expansion.secrets)
-  const forms = await mapInSlices(services, service => {
-    const plain = writtenService(service)
-    const rewritten = references.rewrite(plain)
-    return { plain, rewritten, differs: !sameData(plain, rewritten) }
-  })
+  const forms = await runInSlices(
+    mapping(
+      services,
+      service => {
+        const plain = writtenService(service)
+        const rewritten = references.rewrite(plain)
+        return { plain, rewritten, differs: !sameData(plain, rewritten) }
+      },
+      1,
+    ),
+  )
   const { variables } = references
   const needsExpansion = variables.length > 0 || (expansion.expandsEnv && forms.some(({ differs }) => differs))
-  const entries = await mapInSlices(forms, ({ plain, rewritten }) => listEntry(needsExpansion ? rewritten : plain))
+  const entries = await runInSlices(
+    mapping(forms, ({ plain, rewritten }) => listEntry(needsExpansion ? rewritten : plain), 1),
+  )
   const body = `{\n  services: [\n${entries.join('')}  ],\n}`
   return { text: needsExpansion ? `${requiresExpansionLine}\n${body}\n` : `${body}\n`, variables }
 }

@@ -1,4 +1,4 @@
-import { forEachInSlices } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { NodeCopy } from './node-copy.js'
@@ -104,12 +104,14 @@ export class ExportBacklog {
       selected.push(update)
     }
     for (const update of [...removals.map(nodeRemoval), ...reclaimed.map(livenessRemoval)]) consider(update)
-    await forEachInSlices(copies, ({ wanted, existing }) => {
-      if (existing !== undefined && this.#equal.get(existing) === wanted) return
-      const update = nodeUpdate(wanted, existing)
-      if (update !== undefined) consider(update, wanted, existing)
-      else if (existing !== undefined) this.#equal.set(existing, wanted)
-    })
+    await runInSlices(
+      visiting(copies, ({ wanted, existing }) => {
+        if (existing !== undefined && this.#equal.get(existing) === wanted) return
+        const update = nodeUpdate(wanted, existing)
+        if (update !== undefined) consider(update, wanted, existing)
+        else if (existing !== undefined) this.#equal.set(existing, wanted)
+      }),
+    )
     for (const [key, node] of this.#nodes) {
       if (differing.has(node) || node.isUnconfirmed) continue
       node.behindSince = undefined

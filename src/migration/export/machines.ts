@@ -1,5 +1,5 @@
 import type { CatalogReads, MemberRecord } from '../../catalog/index.js'
-import { forEachInSlices } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { copyOfLocalNode, type NodeCopy } from './node-copy.js'
@@ -31,13 +31,15 @@ export class MachineReader {
   async read(clusterId: string): Promise<Machines> {
     const machines = new Map<string, Machine>()
     const versions = new Map<string, string>()
-    await forEachInSlices(this.#currentMembers(), ([key, member]) => {
-      const version = `${clusterId} ${member.modified} ${this.#catalog.nodes.topics.one(key).index}`
-      const previous = this.#machines.get(key)
-      const machine = previous && this.#versions.get(key) === version ? previous : this.#machineOf(member, clusterId)
-      machines.set(key, previous && sameData(previous, machine) ? previous : machine)
-      versions.set(key, version)
-    })
+    await runInSlices(
+      visiting(this.#currentMembers(), ([key, member]) => {
+        const version = `${clusterId} ${member.modified} ${this.#catalog.nodes.topics.one(key).index}`
+        const previous = this.#machines.get(key)
+        const machine = previous && this.#versions.get(key) === version ? previous : this.#machineOf(member, clusterId)
+        machines.set(key, previous && sameData(previous, machine) ? previous : machine)
+        versions.set(key, version)
+      }),
+    )
     this.#versions = versions
     const isSame =
       machines.size === this.#machines.size && [...machines].every(([key, one]) => this.#machines.get(key) === one)

@@ -1,5 +1,5 @@
 import { isLocalNode, mirrorNode, releaseNode, type Catalog } from '../../catalog/index.js'
-import { forEachInSlices } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { text } from '../../lib/data/field-values.js'
@@ -63,14 +63,16 @@ export class NodeMirror {
     const copies: Fields[] = []
     const remote: Fields[] = []
     const changed: Fields[] = []
-    await forEachInSlices(nodes, ([key, node]) => {
-      if (isExportedCopy(node)) copies.push(node)
-      else if (!isLocalNode(catalog, key)) {
-        remote.push(node)
-        const copied = this.#copied.get(node)
-        if (copied?.index !== this.#indexOf(key) || (isFullRead && copied.hidden.length > 0)) changed.push(node)
-      }
-    })
+    await runInSlices(
+      visiting(nodes, ([key, node]) => {
+        if (isExportedCopy(node)) copies.push(node)
+        else if (!isLocalNode(catalog, key)) {
+          remote.push(node)
+          const copied = this.#copied.get(node)
+          if (copied?.index !== this.#indexOf(key) || (isFullRead && copied.hidden.length > 0)) changed.push(node)
+        }
+      }),
+    )
     onOwnCopies(copies.filter(node => exporterOf(node) === catalog.clusterId.get()).length)
     // Another muster cluster may have taken over a node that is mirrored here.
     await this.#remove(copies.map(({ Node }) => text(Node)))

@@ -17,7 +17,7 @@ import { copyKeys } from './keys.js'
 import { NodeMirror } from './nodes.js'
 import type { RoundResult } from './unlisted.js'
 import { pause } from '../../lib/async/pause.js'
-import { forEachInSlices } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import { hours } from '../../lib/time/duration.js'
 
 export interface PartDeps {
@@ -108,10 +108,12 @@ export function keysPart(deps: PartDeps, prefix: string): MirrorPart {
 async function versionOfCopies({ kv, mirror }: Catalog, prefix: string): Promise<string> {
   let count = 0
   let newest = 0
-  await forEachInSlices([...kv.keysBelow(prefix)], key => {
-    if (!mirror.covers(key)) return
-    count++
-    newest = Math.max(newest, kv.get(key)?.modified ?? 0)
-  })
+  await runInSlices(
+    visiting([...kv.keysBelow(prefix)], key => {
+      if (!mirror.covers(key)) return
+      count++
+      newest = Math.max(newest, kv.get(key)?.modified ?? 0)
+    }),
+  )
   return `${count} ${newest}`
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { open } from 'lmdb'
 import { migrateFormat1 } from '../../compat/lmdb-format-1.js'
 import { systemClock } from '../../lib/async/clock.js'
-import { forEachInSlices } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { MusterError } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
@@ -151,16 +151,18 @@ async function readAll(
   const keys = new Map<string, KeyState>()
   const leases = new Map<LeaseId, Duration>()
   const damaged: Buffer[] = []
-  await forEachInSlices(database.getRange(entryRange), ({ key: databaseKey, value }) => {
-    const record = decodeRecord(databaseKey, value)
-    if (record === undefined || record.state.modified > currentRevision) {
-      damaged.push(Buffer.from(databaseKey))
-      return
-    }
-    const { key, state, ttl } = record
-    keys.set(key, state)
-    if (state.lease !== undefined && ttl !== undefined) leases.set(state.lease, ttl)
-  })
+  await runInSlices(
+    visiting(database.getRange(entryRange), ({ key: databaseKey, value }) => {
+      const record = decodeRecord(databaseKey, value)
+      if (record === undefined || record.state.modified > currentRevision) {
+        damaged.push(Buffer.from(databaseKey))
+        return
+      }
+      const { key, state, ttl } = record
+      keys.set(key, state)
+      if (state.lease !== undefined && ttl !== undefined) leases.set(state.lease, ttl)
+    }),
+  )
   dropDamaged(database, options, damaged)
   const engine = lmdbEngine({
     handle,

@@ -1,4 +1,4 @@
-import { forEachInSlices } from '../../../lib/async/in-slices.js'
+import { runInSlices, visiting } from '../../../lib/async/in-slices.js'
 import { changeRevision, WatchHub, type HistoryLimits } from '../../watch-hub.js'
 import { revision, type Revision, type Snapshot, type StoreChange, type StoreEntry } from '../../store.js'
 import { AttemptBackoff, type EtcdClient } from './etcd-client.js'
@@ -34,7 +34,7 @@ interface ReceivedChanges {
 /** Returns the revision of each key's last change. */
 export async function modifiedRevisions({ entries }: Snapshot): Promise<Map<string, number>> {
   const byKey = new Map<string, number>()
-  await forEachInSlices(entries, ({ key, modified }) => byKey.set(key, modified))
+  await runInSlices(visiting(entries, ({ key, modified }) => byKey.set(key, modified)))
   return byKey
 }
 
@@ -326,13 +326,17 @@ export class WatchFeed {
     this.#withheld = []
     const byKey = await modifiedRevisions(snapshot)
     const changes: StoreChange[] = []
-    await forEachInSlices(snapshot.entries, entry => {
-      if (entry.modified > (this.#modifiedRevisionByKey.get(entry.key) ?? 0)) changes.push({ kind: 'put', entry })
-    })
+    await runInSlices(
+      visiting(snapshot.entries, entry => {
+        if (entry.modified > (this.#modifiedRevisionByKey.get(entry.key) ?? 0)) changes.push({ kind: 'put', entry })
+      }),
+    )
     changes.sort((a, b) => changeRevision(a) - changeRevision(b))
-    await forEachInSlices(this.#modifiedRevisionByKey.keys(), key => {
-      if (!byKey.has(key)) changes.push({ kind: 'delete', key, revision: snapshot.revision })
-    })
+    await runInSlices(
+      visiting(this.#modifiedRevisionByKey.keys(), key => {
+        if (!byKey.has(key)) changes.push({ kind: 'delete', key, revision: snapshot.revision })
+      }),
+    )
     this.#receive({ changes, revision: snapshot.revision, reloaded: { entries: snapshot.entries, byKey } })
   }
 
