@@ -181,7 +181,7 @@ export class EmbeddedStore implements Store {
       revision: this.#hub.revision,
       skippedTo: this.#skippedTo,
       key: key => this.#index.get(key),
-      keysBetween: (from, to) => (this.#sorted ??= new SortedKeys(this.#index.keys())).between(from, to),
+      keysBetween: (from, to) => this.#keysBetween(from, to),
       isLeaseAlive: lease => this.#leases.isAlive(lease),
       keysOfLease: lease => this.#leases.keys(lease),
     })
@@ -190,6 +190,17 @@ export class EmbeddedStore implements Store {
       await this.#engine.write(result.finalStates, result.revision, lease => this.#leases.ttl(lease))
     await runInSlices(this.#applyResult(result))
     return result.outcomes
+  }
+
+  *#keysBetween(from: string, to: string): Work<Iterable<string>> {
+    if (this.#sorted === undefined) {
+      const sorted = new SortedKeys()
+      yield* visiting(this.#index.keys(), key => {
+        sorted.add(key)
+      })
+      this.#sorted = sorted
+    }
+    return this.#sorted.between(from, to)
   }
 
   /** Only the next batch reads the index, so it may change in slices. Watchers get all changes at once. */

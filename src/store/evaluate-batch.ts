@@ -1,4 +1,4 @@
-import { visiting, type Work } from '../lib/async/in-slices.js'
+import { filtering, visiting, type Work } from '../lib/async/in-slices.js'
 import type { MusterError } from '../lib/errors.js'
 import { leaseLost } from './errors.js'
 import { isKeyInRange } from './key-order.js'
@@ -31,7 +31,7 @@ export interface StateBeforeBatch {
   readonly skippedTo?: number
   readonly key: (key: string) => KeyState | undefined
   /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
-  readonly keysBetween: (from: string, to: string) => Iterable<string>
+  readonly keysBetween: (from: string, to: string) => Work<Iterable<string>>
   readonly isLeaseAlive: (lease: LeaseId) => boolean
   readonly keysOfLease: (lease: LeaseId) => Iterable<string>
 }
@@ -95,9 +95,10 @@ class BatchEvaluator {
   *transaction(transaction: Transaction): Work<Committed | MusterError> {
     const error = this.#validate(transaction)
     if (error !== undefined) return error
-    const ok = transaction.when.every(condition => this.#holds(condition))
-    if (ok) yield* this.#apply(transaction.then)
-    return { ok, revision: this.revision }
+    for (const condition of transaction.when)
+      if (!(yield* this.#holds(condition))) return { ok: false, revision: this.revision }
+    yield* this.#apply(transaction.then)
+    return { ok: true, revision: this.revision }
   }
 
   *deleteLease(lease: LeaseId): Work<Committed> {
@@ -113,9 +114,8 @@ class BatchEvaluator {
   }
 
   /** Returns the keys in a range, in order, including earlier changes in this batch. */
-  #keysBetween(from: string, to: string): string[] {
-    const keys: string[] = []
-    for (const key of this.#before.keysBetween(from, to)) if (!this.finalStates.has(key)) keys.push(key)
+  *#keysBetween(from: string, to: string): Work<string[]> {
+    const keys = yield* filtering(yield* this.#before.keysBetween(from, to), key => !this.finalStates.has(key))
     let added = false
     for (const [key, final] of this.finalStates) {
       if (final === undefined || !isKeyInRange(key, from, to)) continue
@@ -125,7 +125,7 @@ class BatchEvaluator {
     return added ? keys.sort(compareText) : keys
   }
 
-  #holds(condition: Condition): boolean {
+  *#holds(condition: Condition): Work<boolean> {
     switch (condition.test) {
       case 'absent':
         return this.#state(condition.key) === undefined
@@ -134,7 +134,7 @@ class BatchEvaluator {
       case 'unmodified':
         return this.#state(condition.key)?.modified === condition.modified
       case 'range-unmodified':
-        return this.#keysBetween(condition.from, condition.to).every(
+        return (yield* this.#keysBetween(condition.from, condition.to)).every(
           key => (this.#state(key)?.modified ?? 0) <= condition.since,
         )
     }
@@ -148,7 +148,7 @@ class BatchEvaluator {
       if (write.kind === 'put') this.#put(write, revision)
       else if (write.kind === 'delete') this.#delete(write.key, revision)
       else
-        yield* visiting(this.#keysBetween(write.from, write.to), key => {
+        yield* visiting(yield* this.#keysBetween(write.from, write.to), key => {
           this.#delete(key, revision)
         })
     }

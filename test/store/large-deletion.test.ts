@@ -1,5 +1,5 @@
 import t from 'tap'
-import { runAtOnce } from '../../src/lib/async/in-slices.js'
+import { mapping, runAtOnce } from '../../src/lib/async/in-slices.js'
 import { evaluateBatch } from '../../src/store/evaluate-batch.js'
 import { openMemoryStore, revision, type ChangeBatch } from '../../src/store/index.js'
 import { always, put } from './suite.js'
@@ -12,7 +12,7 @@ t.test('the evaluation of a large deletion yields', async t => {
   const work = evaluateBatch([{ kind: 'transaction', transaction: deletion }], {
     revision: revision(2),
     key: () => state,
-    keysBetween: () => keys,
+    keysBetween: () => mapping(keys, key => key, Infinity),
     isLeaseAlive: () => false,
     keysOfLease: () => [],
   })

@@ -11,6 +11,8 @@ export class SortedKeys {
   /** Sorted, non-empty runs. */
   readonly #runs: string[][] = []
   #size = 0
+  /** Where the last key was deleted. When a range is deleted in order, the next key is there too. */
+  #lastDeleted = { at: 0, position: 0 }
 
   constructor(keys: Iterable<string> = []) {
     const sorted = [...new Set(keys)].sort(compareText)
@@ -39,11 +41,14 @@ export class SortedKeys {
   }
 
   delete(key: string): void {
-    const at = this.#runOf(key)
+    let { at, position } = this.#lastDeleted
+    if (this.#runs[at]?.[position] !== key) {
+      at = this.#runOf(key)
+      position = lowerBound(this.#runs[at] ?? [], key)
+      this.#lastDeleted = { at, position }
+    }
     const run = this.#runs[at]
-    if (run === undefined) return
-    const position = lowerBound(run, key)
-    if (run[position] !== key) return
+    if (run?.[position] !== key) return
     run.splice(position, 1)
     this.#size--
     if (run.length === 0) this.#runs.splice(at, 1)

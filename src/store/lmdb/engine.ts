@@ -1,5 +1,6 @@
 import { IF_EXISTS } from 'lmdb'
 import type { Clock, Timer } from '../../lib/async/clock.js'
+import { mapping, runInSlices } from '../../lib/async/in-slices.js'
 import { MusterError } from '../../lib/errors.js'
 import { recordWrite } from '../../lib/fs/failed-writes.js'
 import type { Duration } from '../../lib/time/duration.js'
@@ -110,12 +111,12 @@ class LmdbEngine implements StorageEngine {
     const { handle, directory } = this.#deps
     if (!handle.isOwned) await this.#acquire()
     const { database } = handle
-    const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
-    for (const [key, final] of finalStates) {
+    const encoding = mapping(finalStates, ([key, final]) => {
       const databaseKey = entryKey(key)
       const record = final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value)
-      writes.push({ databaseKey, record })
-    }
+      return { databaseKey, record }
+    })
+    const writes = await runInSlices(encoding)
     let isOwned: boolean
     try {
       // A batch is one LMDB transaction. The callback must not throw, or the preceding writes would be committed.

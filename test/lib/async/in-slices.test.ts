@@ -10,7 +10,7 @@ void t.test('work that never yields returns its result at once', async t => {
 })
 
 void t.test('the event loop runs after each step that takes longer than a slice, the first included', async t => {
-  const events = []
+  const events: string[] = []
   const work = mapping(
     [1, 2, 3],
     item => {
