@@ -1,3 +1,4 @@
+import { mapping } from '../../lib/async/in-slices.js'
 import { withHint } from '../../lib/text/hint.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { changeDetails } from '../change-details.js'
@@ -29,7 +30,7 @@ export const diagnosticJson = (diagnostic: Diagnostic) => ({
  * Identifies a change by ID and position. The definitions may contain tokens and are available from
  * `/v1/agent/services`.
  */
-export function changeJson(change: DeclaredChange, secrets: SecretValues) {
+function changeJson(change: DeclaredChange, secrets: SecretValues) {
   const details = changeDetails(change, secrets)
   return {
     Op: change.op,
@@ -47,15 +48,19 @@ export const restartJson = ({ key, running, written, at }: NeedsRestart) => ({
   Origin: at === undefined ? '' : formatOriginPosition(at),
 })
 
+const changesPerSlice = 100
+
+export const changesJson = (changes: readonly DeclaredChange[], secrets: SecretValues) =>
+  mapping(changes, change => changeJson(change, secrets), changesPerSlice)
+
 /** A plan as the API and `muster plan` report it. */
-export const configPlanJson = (
-  plan: ConfigPlan,
-  { secrets, expandsEnv }: Pick<ConfigLoad, 'expandsEnv' | 'secrets'>,
-) => ({
-  Outcome: 'planned' as const,
-  ...(expandsEnv && { ExpandsEnv: true }),
-  Changes: plan.changes.map(change => changeJson(change, secrets)),
-  Settings: plan.settings,
-  NeedsRestart: plan.needsRestart.map(restartJson),
-  Diagnostics: plan.diagnostics.map(diagnosticJson),
-})
+export function* configPlanJson(plan: ConfigPlan, { secrets, expandsEnv }: Pick<ConfigLoad, 'expandsEnv' | 'secrets'>) {
+  return {
+    Outcome: 'planned' as const,
+    ...(expandsEnv && { ExpandsEnv: true }),
+    Changes: yield* changesJson(plan.changes, secrets),
+    Settings: plan.settings,
+    NeedsRestart: plan.needsRestart.map(restartJson),
+    Diagnostics: plan.diagnostics.map(diagnosticJson),
+  }
+}

@@ -2,7 +2,7 @@ import type { SecretValues } from '../../lib/text/secret-values.js'
 import type { PlannedChange } from '../../model/catalog/declared.js'
 import type { AgentApi, AutomaticReload, PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
 import {
-  changeJson,
+  changesJson,
   configPlanJson,
   diagnosticJson,
   restartJson,
@@ -16,12 +16,12 @@ function notIn({ changes }: PlanReport, others: readonly PlannedChange[]): reado
 }
 
 /** The response of `/v1/agent/plan`. */
-export function planJson(
+export function* planJson(
   report: PlanReport,
   expansion: AgentApi['expansion'],
   inCatalog: readonly PlannedChange[] = [],
 ) {
-  const plan = configPlanJson(report, expansion)
+  const plan = yield* configPlanJson(report, expansion)
   const others = notIn(report, inCatalog).map(({ op, kind, name, location }) => ({
     Op: op,
     Kind: kind,
@@ -35,25 +35,29 @@ const sinceJson = ({ since }: { readonly since?: number }) =>
   since === undefined ? {} : { Since: new Date(since).toISOString() }
 
 /** The response of `/v1/agent/reload?format=json`. */
-export const reloadJson = (report: ReloadReport, expansion: AgentApi['expansion']) => ({
-  ...planJson(report, expansion),
-  NeedsRestart: report.needsRestart.map(one => ({ ...restartJson(one), ...sinceJson(one) })),
-  Diagnostics: report.diagnostics.map(one => ({ ...diagnosticJson(one), ...sinceJson(one) })),
-  Outcome: report.outcome,
-  Number: report.number,
-  Cause: report.cause,
-  At: new Date(report.at).toISOString(),
-  Took: report.took,
-  RemovalsWait: report.removalsWait,
-})
+export function* reloadJson(report: ReloadReport, expansion: AgentApi['expansion']) {
+  return {
+    ...(yield* planJson(report, expansion)),
+    NeedsRestart: report.needsRestart.map(one => ({ ...restartJson(one), ...sinceJson(one) })),
+    Diagnostics: report.diagnostics.map(one => ({ ...diagnosticJson(one), ...sinceJson(one) })),
+    Outcome: report.outcome,
+    Number: report.number,
+    Cause: report.cause,
+    At: new Date(report.at).toISOString(),
+    Took: report.took,
+    RemovalsWait: report.removalsWait,
+  }
+}
 
 /** An entry of `AlreadyApplied` in the response of a reload. */
-export const automaticReloadJson = ({ number, at, changes, settings }: AutomaticReload, secrets: SecretValues) => ({
-  Number: number,
-  At: new Date(at).toISOString(),
-  Changes: changes.map(change => changeJson(change, secrets)),
-  Settings: settings,
-})
+export function* automaticReloadJson({ number, at, changes, settings }: AutomaticReload, secrets: SecretValues) {
+  return {
+    Number: number,
+    At: new Date(at).toISOString(),
+    Changes: yield* changesJson(changes, secrets),
+    Settings: settings,
+  }
+}
 
 /** The outcome and change counts of a recent reload. */
 export const reloadSummaryJson = (summary: ReloadSummary) => ({

@@ -1,3 +1,4 @@
+import { runInSlices } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
 import { nestedSettings } from '../../../compat/nested-settings.js'
@@ -21,7 +22,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
         'Omits files and changes that describe services, checks, keys, queries or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
-      handler: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
+      handler: async ({ caller }) => json(await runInSlices(configuration(deps, new ConfigFilter(caller, deps.agent)))),
     },
   },
   {
@@ -51,13 +52,15 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-function configuration({ agent, settings }: RouteDeps, filter: ConfigFilter) {
+function* configuration({ agent, settings }: RouteDeps, filter: ConfigFilter) {
+  // Read before the first yield, so that all parts are of the same reload.
+  const { configPaths, files, lastReload, reloads, expansion } = agent
   const redacted = withoutSecrets(settings())
   const report = {
-    Paths: agent.configPaths,
-    Files: filter.files(agent.files).map(configFileJson),
-    LastReload: reloadJson(filter.reload(agent.lastReload), agent.expansion),
-    Reloads: agent.reloads.map(reloadSummaryJson),
+    Paths: configPaths,
+    Files: filter.files(files).map(configFileJson),
+    LastReload: yield* reloadJson(filter.reload(lastReload), expansion),
+    Reloads: reloads.map(reloadSummaryJson),
     Settings: Object.fromEntries(flattenSettings(redacted).map(({ key, value }) => [key, masked(agent, value)])),
   }
   return withLegacyFields(report, { settings: masked(agent, nestedSettings(redacted)) })

@@ -1,4 +1,5 @@
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
+import { runInSlices } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import { sameName } from '../../../lib/text/same-name.js'
@@ -198,7 +199,7 @@ async function plan(
   })
   const reveal = revealTo(caller)
   return json({
-    ...withLegacyFields(planJson(report, agent.expansion, inCatalog?.changes)),
+    ...withLegacyFields(await runInSlices(planJson(report, agent.expansion, inCatalog?.changes))),
     ...(report.changes.length < changes.length && { HasHiddenChanges: true }),
     Templates: secrets.maskAll(previews.map(one => templatePreviewJson(one, reveal))),
   })
@@ -231,15 +232,19 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
     return status === 200
       ? empty(200, warningHeader(unfiltered.isUnsynced ? [unsyncedWarning.message] : []))
       : text(report.diagnostics.map(one => `${reloadDiagnosticLine(one)}\n`).join(''), 500)
-  const AlreadyApplied = agent.automaticReloads
-    .map(one => automaticReloadJson({ ...one, changes: filter.changes(one.changes) }, agent.expansion.secrets))
-    .filter(({ Changes, Settings }) => Changes.length + Settings.length > 0)
-  const hasHidden = [unfiltered, ...agent.automaticReloads].some(
+  const { automaticReloads, expansion } = agent
+  const AlreadyApplied = []
+  for (const automatic of automaticReloads) {
+    const changes = filter.changes(automatic.changes)
+    if (changes.length + automatic.settings.length > 0)
+      AlreadyApplied.push(await runInSlices(automaticReloadJson({ ...automatic, changes }, expansion.secrets)))
+  }
+  const hasHidden = [unfiltered, ...automaticReloads].some(
     ({ changes }) => filter.changes(changes).length < changes.length,
   )
   return json(
     {
-      ...withLegacyFields(reloadJson(report, agent.expansion)),
+      ...withLegacyFields(await runInSlices(reloadJson(report, expansion))),
       AlreadyApplied,
       ...(hasHidden && { HasHiddenChanges: true }),
     },
