@@ -1,4 +1,5 @@
-import { runInSlices } from '../lib/async/in-slices.js'
+import { runInSlices, sliceSize } from '../lib/async/in-slices.js'
+import { nextTurn } from '../lib/async/next-turn.js'
 import type { Clock } from '../lib/async/clock.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { errorCode, MusterError } from '../lib/errors.js'
@@ -171,6 +172,8 @@ export class Catalog extends CatalogState implements CatalogWrites {
         const plan = position.ready === undefined ? planned : this.#plan(command)
         if (!isWrite(plan)) continue
         bytes = this.#quota?.admit(plan.then, () => writePriority(plan.then, this)) ?? 0
+        // Describing a large write takes about as long as planning it.
+        if (plan.then.length > sliceSize) await nextTurn()
         onCommitted = this.#observer?.(plan.then, cause)
         const { ok, revision } = await this.#commit(store, plan)
         if (ok) onCommitted?.(revision)

@@ -1,7 +1,7 @@
 import { runAtOnce, type Work } from '../lib/async/in-slices.js'
 import type { ConfigLoad } from './config-load.js'
 import { cached } from './decide/computations.js'
-import { decide, type Decision } from './decide/decide.js'
+import { deciding, type Decision } from './decide/decide.js'
 import { lastGoodOf, noMemory, type Memory } from './decide/memory.js'
 import type { Cause } from './decide/occasion.js'
 import { decodeMemory } from './decode-memory.js'
@@ -37,7 +37,7 @@ export class ConfigSource {
     const earlier = { lastRead: () => undefined, hasLastGood: (path: string) => stored.has(path) }
     this.#disk = runAtOnce(scan(this.#disk, 'all', earlier))
     this.#memory = decodeMemory(stored, this.#disk)
-    return this.commit(this.#decide(this.#disk, 'start', 0))
+    return this.commit(runAtOnce(this.#decide(this.#disk, 'start', 0)))
   }
 
   /** Returns what should run. The caller must apply it, because it becomes the last good content. */
@@ -53,10 +53,10 @@ export class ConfigSource {
     if (trigger.cause === 'reload') this.#disk = yield* this.#scan('all')
     if (trigger.cause === 'file-event') this.#disk = yield* this.#scan(trigger.changed)
     const memory = this.#memory
-    const decision = this.#decide(this.#disk, trigger.cause, trigger.now)
+    const decision = yield* this.#decide(this.#disk, trigger.cause, trigger.now)
     // Applying the decision takes about as long as making it.
     yield
-    return memory === this.#memory ? decision : this.#decide(this.#disk, trigger.cause, trigger.now)
+    return memory === this.#memory ? decision : runAtOnce(this.#decide(this.#disk, trigger.cause, trigger.now))
   }
 
   commit({ memory, writes, load }: Decision): ConfigLoad {
@@ -67,7 +67,15 @@ export class ConfigSource {
 
   /** Returns what a requested reload would, and changes nothing. */
   plan(now: number): ConfigLoad {
-    return this.#decide(runAtOnce(this.#scan('all')), 'reload', now).load
+    return runAtOnce(this.planning(now))
+  }
+
+  /** {@link plan} as work that any load may interrupt. It then starts again, and does not yield a second time. */
+  *planning(now: number): Work<ConfigLoad> {
+    const memory = this.#memory
+    const { load } = yield* this.#decide(yield* this.#scan('all'), 'reload', now)
+    yield
+    return memory === this.#memory ? load : this.plan(now)
   }
 
   /** The config paths that are directories, and the other directories that their symbolic links point into. */
@@ -100,9 +108,9 @@ export class ConfigSource {
     })
   }
 
-  #decide(disk: Disk, cause: Cause, now: number): Decision {
+  #decide(disk: Disk, cause: Cause, now: number): Work<Decision> {
     let known: ReadonlySet<string> | undefined
     const knownServices = (): ReadonlySet<string> => (known ??= new Set(this.#input.knownServices?.()))
-    return decide(this.#memory, disk, { cause, now, knownServices }, this.#compute)
+    return deciding(this.#memory, disk, { cause, now, knownServices }, this.#compute)
   }
 }

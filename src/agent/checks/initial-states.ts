@@ -1,5 +1,6 @@
 import type { ResumedState } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
+import { sameData } from '../../lib/data/plain-data.js'
 import type { RestoredStatus } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
 import type { Differences } from '../reconcile/compare.js'
@@ -35,10 +36,11 @@ export const isFromEarlierBoot = (state: PersistedStatus, bootId: string | undef
  * continues the running check with the same ID is left out. Pure.
  */
 export function initialStates(
-  checks: Differences['checks'],
+  differences: Differences['checks'],
   context: StateContext,
 ): ReadonlyMap<string, InitialState | undefined> {
   const { persisted, registered, bootId, now } = context
+  const checks = differences.filter(check => !isUnchanged(check))
   const next = checks.flatMap(({ desired, running }) =>
     desired ? { ...identified(desired), hasFixedId: !desired.origin.source.isDeclarative, desired, running } : [],
   )
@@ -65,6 +67,12 @@ export function initialStates(
   }
   return states
 }
+
+/** Whether a check was only read again, as when another part of its file has changed. It continues itself. */
+const isUnchanged = ({ running, desired }: Differences['checks'][number]): boolean =>
+  running?.origin.originalId === undefined
+  && desired?.origin.originalId === undefined
+  && sameData(running?.definition, desired?.definition)
 
 /** A declared status is no result, so an edit of it applies to a check that has none yet. */
 const replacesDeclaredStatus = (

@@ -1,4 +1,6 @@
 import { unrestrictedCaller } from '../../policy/index.js'
+import { sliceSize } from '../../lib/async/in-slices.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
 import { MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -96,6 +98,8 @@ export async function pushNode(
   readonly revision: Revision
   readonly denials: readonly DeniedSyncEntry[]
 }> {
+  // Building or decoding a large request has taken about as long as planning it will.
+  if (request.put.services.length + request.put.checks.length > sliceSize) await nextTurn()
   let writes = 0
   for (let currentLimits = limits; ;) {
     try {

@@ -51,7 +51,10 @@ export const atService =
 /** Returns a check whose relative target is that of its service. Any other check is returned as it is. */
 export function followService(check: CheckDefinition, service: ServiceEndpoint, nodeAddress: string): CheckDefinition {
   const endpoint = check.previousEndpoint ?? service
-  const kind = locateKind(check.kind, atService({ host: mainAddress(endpoint, nodeAddress), port: endpoint.port }))
+  const kind = locateKind(check.kind, port => ({
+    host: mainAddress(endpoint, nodeAddress),
+    port: port ?? endpoint.port,
+  }))
   if (kind === undefined) return check
   const { previousEndpoint: _previous, ...located } = check
   return { ...located, kind, followsService: true }

@@ -1,3 +1,4 @@
+import { runAtOnce, type Work } from '../../lib/async/in-slices.js'
 import { defaultOutputSize } from '../complete/entries.js'
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
@@ -27,18 +28,26 @@ export interface Decision {
 
 /** Decides which version of each file runs, with which settings, and what is wrong. Changes none of its inputs. */
 export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: Computations = uncached): Decision {
+  return runAtOnce(deciding(memory, disk, occasion, compute))
+}
+
+/** {@link decide} as work that may be interrupted between its stages. */
+export function* deciding(memory: Memory, disk: Disk, occasion: Occasion, compute: Computations): Work<Decision> {
   const { cause, now } = occasion
   const moment = momentAt(now, cause !== 'start' && cause !== 'reload', memory.deployment)
 
   // 1. Changes: what was saved or deleted, and which of that may be incomplete.
   const changes = findChanges(memory, disk, moment, compute)
+  yield
 
   // 2. Versions: a file that is invalid or blank runs its last good content.
   const versions = changes.files.map(chooseVersion, compute.contributions(outputSizeIn(memory.settings)))
+  yield
 
   // 3 and 4. Settings and conflicts, again if a conflict has rejected a file that has settings.
   const context = { memory, disk, occasion, moment, changes, compute }
   const { settings, conflicts, rules, previous, contributionOf } = chooseAll(versions, context)
+  yield
 
   // 5. Removals: what no version declares any more runs for as long as it may have moved.
   const { scriptsAllowed } = rules
@@ -48,6 +57,7 @@ export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: 
   // 6. Results: the report for the agent, and the memory for the next load.
   const outcome = { changes, settings, conflicts, removals, waiting }
   const load = reportLoad(outcome, { memory, disk, occasion, moment, rules, contributionOf })
+  yield
   const next = remember(memory, disk, outcome)
   return { memory: next, load, writes: writesBetween(memory, next) }
 }

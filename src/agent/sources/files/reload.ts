@@ -7,6 +7,7 @@ import {
   type Settings,
 } from '../../../config/index.js'
 import type { Clock } from '../../../lib/async/clock.js'
+import { runInSlices } from '../../../lib/async/in-slices.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { AgentApi, ReloadReport } from '../../api.js'
@@ -137,7 +138,7 @@ export class Reloader {
   async plan(): ReturnType<AgentApi['plan']> {
     const { source, reconciler, clock } = this.#deps
     await this.#queue.current
-    const load = source.plan(clock.monotonic())
+    const load = await runInSlices(source.planning(clock.monotonic()))
     const { live, needsRestart, settings: nextSettings } = this.#settingsUpdate(load)
     const { diagnostics, files, declared } = load
     const changes = reportedChanges(reconciler.plan(declared), this.#load.declared, declared)
