@@ -139,7 +139,7 @@ export class Agent implements AgentApi {
     return failingAdvisoryChecks(this.#components.local)
   }
   retainedChecks(): readonly LocalCheck[] {
-    return retainedChecks(this.#components)
+    return retainedChecks(this.#components.local)
   }
   aliasFailures(): readonly AliasFailure[] {
     return this.#components.aliases.failures()

@@ -62,6 +62,10 @@ export interface LocalCheck {
 
 export const isAdvisory = ({ definition }: Pick<LocalCheck, 'definition'>): boolean => definition?.advisory === true
 
+/** Whether a check runs although nothing declares it under its ID. Only a record of the API can cause that. */
+export const isRetained = ({ origin }: Pick<LocalCheck, 'origin'>): boolean =>
+  (origin.inheritedFrom ?? origin.originalId) !== undefined
+
 /** A status transition: its time in Unix milliseconds and the first line of the output. */
 export interface StatusChange {
   readonly status: CheckStatus

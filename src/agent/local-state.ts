@@ -3,7 +3,7 @@ import { CountedMap, type CountedReads } from '../lib/data/counted-map.js'
 import type { CheckStatus } from '../model/catalog/health.js'
 import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
-import type { LocalCheck, LocalReads, LocalService } from './api.js'
+import { isAdvisory, isRetained, type LocalCheck, type LocalReads, type LocalService } from './api.js'
 import type { EntryOrigin } from './sources/source.js'
 import { maintenanceCheckId, maintenanceMarker } from './checks/maintenance.js'
 import { ServiceWaits } from './service-waits.js'
@@ -44,6 +44,7 @@ export class LocalState implements LocalReads {
   readonly #services = new CountedMap<string, ServiceEntry>()
   readonly #checks = new CountedMap<string, LocalCheck>()
   readonly #checkIds = new Map<string, Set<string>>()
+  readonly #reportableIds = new Set<string>()
   readonly #reported = new Set<string>()
   /** The checks that have had no result since they were edited. */
   readonly #edited = new Set<string>()
@@ -73,6 +74,11 @@ export class LocalState implements LocalReads {
 
   checkIdsOf(serviceId: string): ReadonlySet<string> {
     return this.#checkIds.get(serviceId) ?? noIds
+  }
+
+  /** The advisory and retained checks, which can be problems. The list of problems is built every few seconds. */
+  reportableChecks(): readonly LocalCheck[] {
+    return [...this.#reportableIds].flatMap(id => this.#checks.get(id) ?? [])
   }
 
   async waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean> {
@@ -186,6 +192,7 @@ export class LocalState implements LocalReads {
     const check = this.#checks.get(id)
     if (check === undefined) return false
     this.#checks.delete(id)
+    this.#reportableIds.delete(id)
     this.#reported.delete(id)
     this.#edited.delete(id)
     this.#unlink(check)
@@ -281,6 +288,8 @@ export class LocalState implements LocalReads {
   #store(check: LocalCheck, before: LocalCheck | undefined): void {
     if (before !== undefined && before.serviceId !== check.serviceId) this.#unlink(before)
     this.#checks.set(check.id, check)
+    if (isAdvisory(check) || isRetained(check)) this.#reportableIds.add(check.id)
+    else this.#reportableIds.delete(check.id)
     const ids = this.#checkIds.get(check.serviceId)
     if (ids === undefined) this.#checkIds.set(check.serviceId, new Set([check.id]))
     else ids.add(check.id)

@@ -23,6 +23,7 @@ const maxStagger = 10_000
 
 /** A check is late if it waits for a slot for longer than its interval, and at least this long. */
 const minLateMs = 5000
+const isLate = (waitedMs: number, { interval }: PolledOptions): boolean => waitedMs > Math.max(interval, minLateMs)
 /** A failed run that took this share of its timeout has timed out. Timers can fire slightly early. */
 const timedOutShare = 0.9
 
@@ -103,6 +104,8 @@ export class PolledChecks {
   readonly #containerQueues = new Map<string, RunQueue<PolledCheck>>()
   /** Stopped checks whose last run has not finished, by ID. */
   readonly #stopping = new Map<string, PolledCheck>()
+  /** The checks that wait for a slot, or whose last run was late. */
+  readonly #delayed = new Set<PolledCheck>()
   #running = 0
   #drained: Deferred<void> | undefined
   #awaitingFirstRun = 0
@@ -140,6 +143,7 @@ export class PolledChecks {
     const check = this.#checks.get(id)
     if (check === undefined) return
     this.#checks.delete(id)
+    this.#delayed.delete(check)
     check.stopped = true
     if (!check.wasDue) this.#awaitingFirstRun--
     this.#schedule.remove(check)
@@ -152,9 +156,9 @@ export class PolledChecks {
   delays(): readonly number[] {
     const now = this.#deps.clock.monotonic()
     const delays: number[] = []
-    for (const { waitedMs, waitingSince = now, options } of this.#checks.values()) {
+    for (const { waitedMs, waitingSince = now, options } of this.#delayed) {
       const delay = Math.max(waitedMs, now - waitingSince)
-      if (delay > Math.max(options.interval, minLateMs)) delays.push(delay)
+      if (isLate(delay, options)) delays.push(delay)
     }
     return delays
   }
@@ -202,6 +206,7 @@ export class PolledChecks {
       return
     }
     check.waitingSince = this.#deps.clock.monotonic()
+    this.#delayed.add(check)
     check.queue = this.#queueOf(check)
     check.queue.enter(check)
   }
@@ -227,6 +232,7 @@ export class PolledChecks {
     this.#running++
     check.waitedMs = startedAt - (check.waitingSince ?? startedAt)
     check.waitingSince = undefined
+    if (!isLate(check.waitedMs, check.options)) this.#delayed.delete(check)
     check.mustRepeat = false
     const run = (check.run = new LightSignal())
     let result: CheckResult

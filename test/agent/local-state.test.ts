@@ -182,3 +182,17 @@ t.test('with enable_tag_override, tags set in the catalog survive re-registering
   t.strictSame(local.services().get('open')?.definition.tags, ['theirs'])
   t.strictSame(announced(), [])
 })
+
+t.test('the reportable checks follow edits and removals', async t => {
+  const { local } = observed()
+  const reportable = () => local.reportableChecks().map(({ id, status }) => `${id} ${status}`)
+  local.putCheck(check('plain'), api)
+  local.putCheck({ ...check('disk'), advisory: true }, api)
+  local.putCheck(check('renamed'), { ...api, originalId: 'taken' })
+  local.setStatus('disk', 'warning', '')
+  t.strictSame(reportable(), ['disk warning', 'renamed critical'])
+  local.putCheck(check('disk'), api)
+  local.removeCheck('renamed')
+  local.putCheck(check('renamed'), api)
+  t.strictSame(reportable(), [])
+})

@@ -92,6 +92,16 @@ for (const healthyMs of [0, 15_000])
     t.equal(clock.pending, 0)
   })
 
+t.test('checks that were removed are no longer late', async t => {
+  const { clock, runner, startFar, problems } = setup()
+  startFar()
+  await clock.advance(220_000)
+  t.strictSame(problems(), ['checks-late'])
+  for (let i = 0; i < targets; i++) runner.stop(`far${i}`)
+  t.strictSame(problems(), [])
+  await runner.close()
+})
+
 t.test('a slow target that responds gets the next slow slot', async t => {
   const { clock, start, startFar, longestGap } = setup()
   start('slow', 10_000)

@@ -38,8 +38,20 @@ function polledState({ kind, runs }: ObservedCheck, suspicion: Suspicion | undef
 
 const unverifiedStates: readonly FindingState[] = ['maintenance', 'failed-earlier', 'unreported']
 
+type Scope = 'own' | 'external'
+
+/** An idle agent reports the same checks every few seconds, and thousands of them may be flagged. */
+const cache = new WeakMap<TrackedChecks, Partial<Record<Scope, Findings>>>()
+
 /** Summarizes the states of either the agent's own checks or those of the declared nodes. */
-export function findingsOf(checks: TrackedChecks, scope: 'own' | 'external'): Findings {
+export function findingsOf(checks: TrackedChecks, scope: Scope): Findings {
+  const known = cache.get(checks)
+  const findings = known?.[scope] ?? summarize(checks, scope)
+  cache.set(checks, { ...known, [scope]: findings })
+  return findings
+}
+
+function summarize(checks: TrackedChecks, scope: Scope): Findings {
   const distinct = new Map<string, Finding>()
   const counts = new Map<FindingState, number>()
   for (const { check, suspicion } of checks.flagged.values()) {

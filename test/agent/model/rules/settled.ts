@@ -220,8 +220,8 @@ function verifyAdvisory(now: Snapshot, problems: readonly Problem[]): void {
     ({ option, status, probe, hasResult }) =>
       option === 'advisory' && status !== 'passing' && (hasResult || probe === 'ttl'),
   )
-  const expected = failing.map(({ id }) => `check "${id}"`)
-  const listed = problems.map(({ subject }) => subject)
+  const expected = failing.map(({ id }) => `check "${id}"`).sort()
+  const listed = problems.map(({ subject }) => subject).sort()
   if (expected.join() !== listed.join())
     violated('advisory', `${expected.join()} fail, but ${listed.join()} are listed`)
 }
