@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { difference, settingsDifference } from '../../src/config/index.js'
+import { runAtOnce } from '../../src/lib/async/in-slices.js'
 import { needsSymlinks } from '../support/needs.js'
 import { findings, openConf, states } from './support.js'
 
@@ -344,6 +345,16 @@ t.test('a config directory that disappears is an error and removes no services',
   t.strictSame(findings(load), [`${path.basename(conf.folder)}:1:1 error missing`])
   fs.renameSync(`${conf.folder}-away`, conf.folder)
   t.strictSame(findings(conf.load()), [])
+  t.end()
+})
+
+t.test('a dry run that a load interrupts shows what is on disk after that load', t => {
+  const conf = openConf(t, { 'a.json': web(1) })
+  conf.load()
+  const planning = conf.source.planning(0)
+  t.equal(planning.next().done, false)
+  conf.change({ 'a.json': web(2) })
+  t.equal(runAtOnce(planning).declared.services.get('web')?.definition.port, 2)
   t.end()
 })
 

@@ -86,4 +86,6 @@ void t.test('the number of KV tombstones is bounded, and dropping them never low
   t.equal(gone.below('other'), 12)
   gone.forget('k4')
   t.equal(gone.of('k4'), 12)
+  for (let i = 0; i < 100; i++) gone.add(`tree/${i}`, revision(20))
+  t.strictSame([gone.of('tree/0'), gone.of('tree/99'), gone.below('tree/')], [20, 20, 20], 'a tree above the limit')
 })
