@@ -49,12 +49,24 @@ function operationsOn({ server: { url }, conf }: FileServer, round: number): rea
     timeUntil(async () => (await (await request('GET', target)).text()).includes(text), 200)
   const tag = `round-${round}`
   let snapshot: Blob | undefined
-  const rewriteFiles = async (): Promise<void> => {
+  const rewriteFiles = async (newTag: string): Promise<void> => {
     for (let at = 0; at < services; at++) {
       const file = path.join(conf, `service-${at}.json`)
-      await fs.writeFile(file, (await fs.readFile(file, 'utf8')).replace(/bench|round-\d+/, tag))
+      await fs.writeFile(file, (await fs.readFile(file, 'utf8')).replace(/bench|(round|reload)-\d+/, newTag))
     }
+  }
+  const changeFiles = async (): Promise<void> => {
+    await rewriteFiles(tag)
     await contains(`catalog/service/service-${services - 1}`, tag)
+  }
+  const reload = (): Promise<Blob> => request('PUT', 'agent/reload?format=json')
+  const reloadChangedFiles = async (): Promise<void> => {
+    const setting = path.join(conf, 'manual.json')
+    await fs.writeFile(setting, JSON.stringify({ auto_reload_config: false }))
+    await reload()
+    await rewriteFiles(`reload-${round}`)
+    await fs.rm(setting)
+    await reload()
   }
   // A changed setting makes the agent compare all of its entries with the catalog.
   const changeSetting = async (): Promise<void> => {
@@ -68,7 +80,8 @@ function operationsOn({ server: { url }, conf }: FileServer, round: number): rea
     ['a tree is listed', () => request('GET', 'kv/bench/?keys')],
     ['the fleet status is read', () => request('GET', 'status/fleet')],
     ['unchanged files are reloaded', () => request('PUT', 'agent/reload')],
-    ['all files change', rewriteFiles],
+    ['all files change', changeFiles],
+    ['one reload changes all services', reloadChangedFiles],
     ['a full sync runs', changeSetting],
     ['a snapshot is saved', async () => (snapshot = await request('GET', 'snapshot'))],
     ['a tree is deleted', () => request('DELETE', 'kv/bench/?recurse')],
