@@ -38,6 +38,17 @@ void t.test('a log file that cannot be written fails startup with a hint', async
   t.match(err, /^==> cannot write the log file .*\n {4}set log_file to a path/)
 })
 
+void t.test('a start deletes old log files, unless it fails because that agent is running', async t => {
+  const old = `agent-${'1'.repeat(19)}.log`
+  const logs = temporaryDirectory(t, { [old]: 'old' })
+  const flags = [`-log-file=${path.join(logs, 'agent.log')}`, '-log-rotate-max-files=-1']
+  const agent = await startAgent(t, { flags })
+  await until('the old file is gone', () => !fs.existsSync(path.join(logs, old)))
+  const [current = ''] = fs.readdirSync(logs)
+  t.match(await muster(['agent', ...quick, `-data-dir=${agent.dataDir}`, ...flags]), { code: 1 })
+  t.ok(fs.existsSync(path.join(logs, current)))
+})
+
 void t.test('a second agent on the same data directory fails to start and changes nothing in it', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const state = () =>

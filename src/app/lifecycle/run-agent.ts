@@ -88,6 +88,8 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
       onFatal,
     })
     started = true
+    // A start that fails because an agent is running must not delete that agent's log.
+    logs.pruneFiles()
     lifecycle.markRunning(daemon)
     if (!settings.log.json) io.out(bannerOf(daemon, config))
     output.release()

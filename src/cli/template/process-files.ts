@@ -44,6 +44,7 @@ export class ProcessFiles {
     }
     try {
       if (file !== undefined) this.#logFile = { options: file, file: new LogFile(file, commandClock, report) }
+      this.#logFile?.file.prune()
     } catch (error) {
       report(errorMessage(error))
     }

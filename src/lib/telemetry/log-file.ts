@@ -1,4 +1,4 @@
-import { closeSync, openSync, readdirSync, unlinkSync, writeSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, unlinkSync, writeSync } from 'node:fs'
 import { basename, dirname, extname, join, normalize, sep } from 'node:path'
 import type { Clock } from '../async/clock.js'
 import { errorCode, errorMessage, MusterError } from '../errors.js'
@@ -25,7 +25,7 @@ export class LogFile {
   readonly #folder: string
   readonly #stem: string
   readonly #extension: string
-  #descriptor: number | undefined
+  #current: { readonly descriptor: number; readonly name: string } | undefined
   #bytes = 0
   #openedAt = 0
   #lastStamp = 0
@@ -48,8 +48,7 @@ export class LogFile {
     try {
       this.#createFolder()
       // If the clock was set back, a file named after the time would sort first, and be pruned before older ones.
-      this.#lastStamp = Number((this.#ownFiles(tryListFolder(this.#folder)).at(-1)?.stamp ?? 0n) / 1_000_000n)
-      this.#pruneAtStart()
+      this.#lastStamp = Number((this.#ownFiles().at(-1)?.stamp ?? 0n) / 1_000_000n)
       this.#open()
     } catch (error) {
       // The first line that is written tries again, and reports the failure.
@@ -63,9 +62,9 @@ export class LogFile {
 
   write(line: string): void {
     try {
-      if (this.#descriptor === undefined || this.#isDue()) this.#rotate()
+      if (this.#current === undefined || this.#isDue()) this.#rotate()
       const bytes = Buffer.from(line)
-      for (let at = 0; at < bytes.length;) at += writeSync(this.#descriptor ?? -1, bytes, at)
+      for (let at = 0; at < bytes.length;) at += writeSync(this.#current?.descriptor ?? -1, bytes, at)
       this.#bytes += bytes.length
       if (this.#failing) recordWrite(this.#options.path, undefined)
       this.#failing = false
@@ -76,9 +75,37 @@ export class LogFile {
     }
   }
 
+  /**
+   * Deletes the oldest files beyond the limit, and reports a failure to `onError`. A rotation does so too, but a
+   * process that restarts often never rotates. Call it once no other process can be writing to this log.
+   */
+  prune(): void {
+    const { rotateMaxFiles, path } = this.#options
+    if (rotateMaxFiles === 0) return
+    const old = this.#ownFiles().filter(({ name }) => name !== this.#current?.name)
+    const excess = old.slice(0, Math.max(0, old.length - Math.max(0, rotateMaxFiles)))
+    const error = excess.map(({ name }) => this.#tryDelete(name)).find(error => error !== undefined)
+    if (error !== undefined) this.#onError(`cannot delete the old log files of ${path}: ${errorMessage(error)}`)
+  }
+
   close(): void {
-    if (this.#descriptor !== undefined) closeSync(this.#descriptor)
-    this.#descriptor = undefined
+    if (this.#current === undefined) return
+    const { descriptor, name } = this.#current
+    this.#current = undefined
+    const isEmpty = fstatSync(descriptor).size === 0
+    closeSync(descriptor)
+    // The empty files of failed starts would push real logs over the limit.
+    if (isEmpty) this.#tryDelete(name)
+  }
+
+  /** Returns the error, unless the file is gone. */
+  #tryDelete(name: string): unknown {
+    try {
+      unlinkSync(join(this.#folder, name))
+      return undefined
+    } catch (error) {
+      return errorCode(error) === 'ENOENT' ? undefined : error
+    }
   }
 
   #isDue(): boolean {
@@ -97,51 +124,28 @@ export class LogFile {
   #rotate(): void {
     this.close()
     if (!this.#hasCreatedFolder) this.#createFolder()
-    this.#prune()
+    this.prune()
     this.#open()
   }
 
   #open(): void {
     // Names must be unique, even within one millisecond.
     this.#lastStamp = Math.max(this.#clock.now(), this.#lastStamp + 1)
-    const name = `${this.#stem}-${BigInt(Math.round(this.#lastStamp)) * 1_000_000n}${this.#extension}`
-    this.#descriptor = openSync(join(this.#folder, name), 'a', 0o640)
+    const nanoseconds = String(BigInt(Math.round(this.#lastStamp)) * 1_000_000n).padStart(19, '0')
+    const name = `${this.#stem}-${nanoseconds}${this.#extension}`
+    this.#current = { descriptor: openSync(join(this.#folder, name), 'a', 0o640), name }
     this.#bytes = 0
     this.#openedAt = this.#clock.monotonic()
   }
 
-  /** Returns this log's files, oldest first, with the nanoseconds in their names. */
-  #ownFiles(names: readonly string[]): readonly { readonly name: string; readonly stamp: bigint }[] {
+  /** Returns this log's files, oldest first, with the nanoseconds in their names. A date has fewer digits. */
+  #ownFiles(): readonly { readonly name: string; readonly stamp: bigint }[] {
     const digits = (name: string): string => name.slice(this.#stem.length + 1, name.length - this.#extension.length)
-    return names
+    return tryListFolder(this.#folder)
       .filter(
-        name => name.startsWith(`${this.#stem}-`) && name.endsWith(this.#extension) && /^\d{1,21}$/.test(digits(name)),
+        name => name.startsWith(`${this.#stem}-`) && name.endsWith(this.#extension) && /^\d{19,21}$/.test(digits(name)),
       )
       .map(name => ({ name, stamp: BigInt(digits(name)) }))
       .sort((a, b) => Number(a.stamp - b.stamp))
-  }
-
-  /** A process that restarts often never rotates. A file that cannot be deleted must not prevent the start. */
-  #pruneAtStart(): void {
-    try {
-      this.#prune()
-    } catch (error) {
-      this.#onError(`cannot delete the old log files of ${this.#options.path}: ${errorMessage(error)}`)
-    }
-  }
-
-  /** Removes this log's oldest files, by the timestamps in their names. */
-  #prune(): void {
-    const { rotateMaxFiles } = this.#options
-    if (rotateMaxFiles === 0) return
-    const ours = this.#ownFiles(readdirSync(this.#folder))
-    for (const { name } of ours.slice(0, Math.max(0, ours.length - Math.max(0, rotateMaxFiles)))) {
-      try {
-        unlinkSync(join(this.#folder, name))
-      } catch (error) {
-        // The file may have been deleted in the meantime.
-        if (errorCode(error) !== 'ENOENT') throw error
-      }
-    }
   }
 }

@@ -131,6 +131,10 @@ class Hub implements LogHub {
     }
   }
 
+  pruneFiles(): void {
+    this.#file?.prune()
+  }
+
   close(): Promise<void> {
     for (const listener of this.#listeners.keys()) listener.close()
     this.#listeners.clear()

@@ -35,6 +35,8 @@ export interface LogHub {
    * receives their count.
    */
   subscribe(level: LogLevel, on: (line: LogLine) => void): { close(): void }
+  /** Deletes the log files beyond the limit. Call it once no other process can be writing to them. */
+  pruneFiles(): void
   close(): Promise<void>
 }
 

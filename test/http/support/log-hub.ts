@@ -28,6 +28,10 @@ export class TestLogHub implements LogHub {
     for (const { on } of this.subscribers) on({ level, text, json: JSON.stringify({ text }) })
   }
 
+  pruneFiles(): void {
+    // There are no files.
+  }
+
   close(): Promise<void> {
     return Promise.resolve()
   }

@@ -23,17 +23,19 @@ function setup(folder: string, options: Partial<LogFileOptions> = {}) {
 
 void t.test('a log file is named after the configured path, with a timestamp', async t => {
   for (const [path, pattern] of [
-    ['app.log', 'app-1000000000000000.log'],
-    ['app', 'app-1000000000000000.log'],
-    ['deep/er/', 'consul-1000000000000000.log'],
-    ['app.x.json', 'app.x-1000000000000000.json'],
+    ['app.log', 'app-0001000000000000000.log'],
+    ['app', 'app-0001000000000000000.log'],
+    ['deep/er/', 'consul-0001000000000000000.log'],
+    ['app.x.json', 'app.x-0001000000000000000.json'],
   ] as const) {
     const folder = temporaryDirectory(t)
-    new LogFile(
+    const file = new LogFile(
       { path: `${folder}/${path}`, rotateBytes: 0, rotateDuration: 0, rotateMaxFiles: 0 },
       new FakeClock(),
       () => undefined,
-    ).close()
+    )
+    file.write('line')
+    file.close()
     t.ok(statSync(join(folder, path.includes('/') ? path : '', pattern)).isFile(), path)
   }
   await Promise.resolve()
@@ -72,7 +74,11 @@ void t.test('rotation retains the configured number of old log files and deletes
     [2, 3],
     [-1, 1],
   ] as const) {
-    const folder = temporaryDirectory(t, { 'app-notes.log': 'mine', 'other-1.log': 'not ours' })
+    const folder = temporaryDirectory(t, {
+      'app-notes.log': 'mine',
+      'app-20240101.log': 'a copy',
+      'other-1.log': 'not ours',
+    })
     const { make, files } = setup(folder, {
       rotateBytes: 1,
       rotateMaxFiles: maxFiles,
@@ -80,10 +86,10 @@ void t.test('rotation retains the configured number of old log files and deletes
     const file = make()
     for (let i = 0; i < 10; i++) file.write(`${i}\n`)
     file.close()
-    const ours = files().filter(name => /^app-\d+\.log$/.test(name))
+    const ours = files().filter(name => /^app-\d{19}\.log$/.test(name))
     t.equal(ours.length, expected)
     t.equal(readFileSync(join(folder, ours.at(-1) ?? ''), 'utf8'), '9\n', 'the newest file remains')
-    t.equal(files().length, expected + 2, 'unrelated files remain')
+    t.equal(files().length, expected + 3, 'unrelated files remain')
   }
   t.end()
 })
@@ -166,19 +172,32 @@ void t.test('rotation deletes the oldest file, also after a restart with a clock
   t.end()
 })
 
-void t.test('a start deletes the oldest files too, and goes on if it cannot', async t => {
+void t.test('pruning after a start deletes the oldest files, also behind one that it cannot delete', async t => {
   const folder = temporaryDirectory(t)
   const { make, files, errors } = setup(folder, { rotateMaxFiles: 2 })
+  const stuck = `app-${'0'.repeat(19)}.log`
+  mkdirSync(join(folder, stuck))
   for (const line of ['a', 'b', 'c', 'd', 'e']) {
     const file = make()
+    file.prune()
     file.write(line)
     file.close()
   }
   t.strictSame(
-    files().map(name => readFileSync(join(folder, name), 'utf8')),
-    ['c', 'd', 'e'],
+    files().map(name => (name === stuck ? 'stuck' : readFileSync(join(folder, name), 'utf8'))),
+    ['stuck', 'c', 'd', 'e'],
   )
-  mkdirSync(join(folder, 'app-1.log'))
-  make().close()
   t.match(errors, [/^cannot delete the old log files of /])
+})
+
+void t.test('starts that fail before they log anything leave the files as they were', async t => {
+  const { make, files } = setup(temporaryDirectory(t), { rotateMaxFiles: 1 })
+  const running = make()
+  t.teardown(() => {
+    running.close()
+  })
+  running.write('a')
+  const before = files()
+  for (let attempt = 0; attempt < 3; attempt++) make().close()
+  t.strictSame(files(), before)
 })
