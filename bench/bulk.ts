@@ -77,6 +77,10 @@ function operationsOn({ server: { url }, conf }: FileServer, round: number): rea
     ['nothing happens', () => sleep(1000)],
     ['a tree is read', () => request('GET', 'kv/bench/?recurse')],
     ['a tree is read with ?pretty', () => request('GET', 'kv/bench/?recurse&pretty')],
+    [
+      'a transaction reads a tree',
+      () => request('PUT', 'txn', new Blob(['[{"KV": {"Verb": "get-tree", "Key": "bench/"}}]'])),
+    ],
     ['a tree is listed', () => request('GET', 'kv/bench/?keys')],
     ['the fleet status is read', () => request('GET', 'status/fleet')],
     ['unchanged files are reloaded', () => request('PUT', 'agent/reload')],

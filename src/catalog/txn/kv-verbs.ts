@@ -37,13 +37,15 @@ export const kvWriteVerbs: ReadonlySet<string> = new Set([
  * @throws MusterError if it fails
  */
 export function runKvOp(draft: KeyDraft, op: KvOp): ResultsAfterWrite {
-  const {
-    data: { key },
-  } = op
-  if (key === '' && op.verb !== 'delete-tree') throw invalidOp('Must provide key')
-  if (!kvReadVerbs.has(op.verb) && !kvWriteVerbs.has(op.verb)) throw failure(`unknown KV verb ${quoted(op.verb)}`)
-  assertKvKey(key)
+  assertValidKvOp(op)
   return kvReadVerbs.has(op.verb) ? read(draft, op) : write(draft, op)
+}
+
+/** @throws MusterError if the verb or the key is invalid */
+export function assertValidKvOp({ verb, data: { key } }: KvOp): void {
+  if (key === '' && verb !== 'delete-tree') throw invalidOp('Must provide key')
+  if (!kvReadVerbs.has(verb) && !kvWriteVerbs.has(verb)) throw failure(`unknown KV verb ${quoted(verb)}`)
+  assertKvKey(key)
 }
 
 function write(draft: KeyDraft, { verb, data, index, session }: KvOp): ResultsAfterWrite {

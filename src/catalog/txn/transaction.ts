@@ -1,3 +1,4 @@
+import { runAtOnce, visiting, type Work } from '../../lib/async/in-slices.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { CatalogReads, CatalogWrites, CatalogCommand } from '../api.js'
@@ -5,9 +6,9 @@ import { CatalogDraft } from '../commands/draft.js'
 import { WriteSet } from '../commands/write-set.js'
 import { runCheckOp, runNodeOp, runServiceOp } from './catalog-verbs.js'
 import { isInvalidOp } from './failure.js'
-import { kvWriteVerbs, runKvOp, type ResultsAfterWrite } from './kv-verbs.js'
+import { assertValidKvOp, kvWriteVerbs, runKvOp, type ResultsAfterWrite } from './kv-verbs.js'
 import { Overlay, pending } from './overlay.js'
-import type { TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
+import type { KvOp, TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
 import type { CauseSource } from '../../model/changes.js'
 
 /** Whether an operation may write. Unknown verbs are classified as in Consul. */
@@ -25,6 +26,9 @@ export interface ResultLimit {
   readonly sizeOf: (result: TxnResult) => number
 }
 
+/** The field names of a key's result alone are longer. */
+const minResultBytes = 64
+
 const unlimited: ResultLimit = { maxBytes: Infinity, sizeOf: () => 0 }
 
 const tooLarge = (maxBytes: number): MusterError =>
@@ -37,12 +41,21 @@ const tooLarge = (maxBytes: number): MusterError =>
     },
   )
 
+type PlannedOutcome =
+  | { readonly errors: readonly TxnError[] }
+  | { readonly resultsByOp: readonly (readonly TxnResult[])[] }
+
 /**
  * Plans the operations in order, each seeing the earlier writes, as one atomic transaction. Entries that it writes have
  * revision {@link pending} in the results.
  */
 const transaction =
-  (ops: readonly TxnOp[], authorize: Authorize, { maxBytes, sizeOf }: ResultLimit): CatalogCommand<TxnOutcome> =>
+  (
+    ops: readonly TxnOp[],
+    authorize: Authorize,
+    { maxBytes, sizeOf }: ResultLimit,
+    runOp = run,
+  ): CatalogCommand<PlannedOutcome> =>
   state => {
     const forbidden = ops.flatMap((op, opIndex) => {
       const what = authorize(op, state)
@@ -52,14 +65,14 @@ const transaction =
     const overlay = new Overlay(state)
     const when = new Map<string, Condition>()
     const then = new WriteSet(state.revision)
-    const results: TxnResult[] = []
+    const resultsByOp: (readonly TxnResult[])[] = []
     const errors: TxnError[] = []
     const invalid: TxnError[] = []
     let bytes = 0
     for (const [opIndex, op] of ops.entries()) {
       const draft = new CatalogDraft(overlay)
       try {
-        const after = run(draft, op)
+        const after = runOp(draft, op)
         const { changes } = draft
         // A key that an earlier operation wrote is covered by the conditions of that operation.
         for (const condition of changes.when) {
@@ -69,11 +82,12 @@ const transaction =
         }
         for (const write of changes.then) then.add(write)
         overlay.apply(changes.then)
-        for (const result of after(overlay)) {
+        const results = after(overlay)
+        for (const result of results) {
           bytes += sizeOf(result)
           if (bytes > maxBytes) return { rejection: tooLarge(maxBytes) }
-          results.push(result)
         }
+        resultsByOp.push(results)
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
         const txnError = { opIndex, what: error.message }
@@ -84,7 +98,11 @@ const transaction =
     // As in Consul, if any operation is invalid, only the invalid ones are reported.
     if (invalid.length > 0) return { when: [], then: [], result: { errors: invalid } }
     if (errors.length > 0) return { when: [], then: [], result: { errors } }
-    return { when: then.isEmpty ? [] : [...when.values(), ...then.conditions], then: then.list(), result: { results } }
+    return {
+      when: then.isEmpty ? [] : [...when.values(), ...then.conditions],
+      then: then.list(),
+      result: { resultsByOp },
+    }
   }
 
 /**
@@ -99,23 +117,59 @@ export async function runTransaction(
   cause: CauseSource = {},
 ): Promise<TxnOutcome> {
   const { result, revision } = await catalog.execute(transaction(ops, authorize, limit), cause)
-  return 'errors' in result ? result : { results: result.results.map(one => withCommitRevision(one, revision)) }
+  return 'errors' in result
+    ? result
+    : { results: result.resultsByOp.flat().map(one => withCommitRevision(one, revision)) }
 }
 
 /**
- * Runs a read-only transaction on the current state.
+ * Runs a read-only transaction on the state at the start of the work. Trees are decoded in later slices.
  * @throws MusterError TXN_TOO_LARGE; TypeError if it writes
  */
-export function readTransaction(
+export function* readTransaction(
   state: CatalogReads,
   ops: readonly TxnOp[],
   authorize: Authorize = allowAll,
   limit = unlimited,
-): TxnOutcome {
+): Work<TxnOutcome> {
   if (ops.some(isWriteOp)) throw new TypeError('a transaction with writes must use runTransaction')
-  const plan = transaction(ops, authorize, limit)(state)
+  const plan = transaction(ops, authorize, limit, runExceptTrees)(state)
   if ('rejection' in plan) throw plan.rejection
-  return plan.result
+  if ('errors' in plan.result) return plan.result
+  const trees = captureTrees(state, ops, limit)
+  const results: TxnResult[] = []
+  let bytes = 0
+  const add = (result: TxnResult): void => {
+    bytes += limit.sizeOf(result)
+    if (bytes > limit.maxBytes) throw tooLarge(limit.maxBytes)
+    results.push(result)
+  }
+  for (const [opIndex, ofOp] of plan.result.resultsByOp.entries()) {
+    ofOp.forEach(add)
+    yield* visiting(trees[opIndex] ?? [], captured => {
+      add({ kind: 'kv', entry: captured.decode(), withValue: true })
+    })
+  }
+  return { results }
+}
+
+const readsTree = (op: TxnOp): op is KvOp => op.kind === 'kv' && op.verb === 'get-tree'
+
+function runExceptTrees(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
+  if (!readsTree(op)) return run(draft, op)
+  assertValidKvOp(op)
+  return () => []
+}
+
+/** Returns the entries of each operation's tree, all at the same revision. */
+function captureTrees(state: CatalogReads, ops: readonly TxnOp[], { maxBytes }: ResultLimit) {
+  let count = 0
+  return ops.map(op => {
+    const entries = readsTree(op) ? runAtOnce(state.kv.captureBelow(op.data.key)) : []
+    count += entries.length
+    if (count * minResultBytes > maxBytes) throw tooLarge(maxBytes)
+    return entries
+  })
 }
 
 function run(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {

@@ -1,3 +1,4 @@
+import { filtering, runInSlices } from '../../lib/async/in-slices.js'
 import { AclFilter } from '../../policy/index.js'
 import {
   isWriteOp,
@@ -65,7 +66,7 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     const visible =
       'errors' in outcome
         ? { errors: outcome.errors.map(reworded) }
-        : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
+        : { results: await runInSlices(filtering(outcome.results, one => isResultVisible(one, aclFilter))) }
     const hint = hintHeaders('errors' in outcome && hints.size > 0 ? [...hints].join(' | ') : undefined)
     // The size was checked before the commit; an applied transaction always gets its results.
     return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), [
@@ -79,7 +80,6 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     age: lastContact(),
   })
   if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
-  const outcome = answerFrom(catalog, ops, authorize, limit)
   const knownLeader = membership.leader() !== ''
   const queryMeta = {
     Index: catalog.revision,
@@ -89,6 +89,7 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     NotModified: false,
     Backend: 0,
   }
+  const outcome = await runInSlices(answerFrom(catalog, ops, authorize, limit))
   return respond(outcome, queryMeta, [
     'X-Consul-Knownleader',
     String(knownLeader),

@@ -9,6 +9,7 @@ import {
   runTransaction,
 } from '../../../src/catalog/index.js'
 import type { Catalog, TxnOp, TxnOutcome } from '../../../src/catalog/index.js'
+import { runAtOnce, sliceSize } from '../../../src/lib/async/in-slices.js'
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { contents, nodeData, openCatalog, uuid } from '../samples.js'
 
@@ -285,12 +286,31 @@ void t.test('a session is invalidated by a transaction that removes its node or 
 
 void t.test('a read-only transaction runs on the current state, and throws if it contains a write', async t => {
   const catalog = await prepared(t)
-  t.match(entriesOf(readTransaction(catalog, [kv('get', 'k'), kv('get-tree', 'h')]))[0], { key: 'k' })
+  t.match(entriesOf(runAtOnce(readTransaction(catalog, [kv('get', 'k'), kv('get-tree', 'h')])))[0], { key: 'k' })
   t.strictSame(
-    errorsOf(readTransaction(catalog, [kv('get', 'none'), kv('frobnicate', 'k')])).map(({ opIndex }) => opIndex),
+    errorsOf(runAtOnce(readTransaction(catalog, [kv('get', 'none'), kv('frobnicate', 'k')]))).map(
+      ({ opIndex }) => opIndex,
+    ),
     [0, 1],
   )
-  t.throws(() => readTransaction(catalog, [kv('set', 'k')]), TypeError)
+  t.throws(() => runAtOnce(readTransaction(catalog, [kv('set', 'k')])), TypeError)
+})
+
+void t.test('a read-only transaction decodes large trees in slices, all as of its start', async t => {
+  const catalog = await prepared(t)
+  const keys = Array.from({ length: 2 * sliceSize }, (_, at) => `tree/${String(at).padStart(5, '0')}`)
+  await Promise.all(keys.map(key => runTransaction(catalog, [kv('set', key)])))
+  const ops = [kv('get-tree', 'tree/'), kv('get', 'k'), kv('get-tree', 'tree/')]
+  const work = readTransaction(catalog, ops)
+  t.equal(work.next().done, false)
+  const tooLarge = readTransaction(catalog, ops, undefined, { maxBytes: 1000 * keys.length, sizeOf: () => 1000 })
+  t.throws(() => runAtOnce(tooLarge), { code: 'TXN_TOO_LARGE' })
+  await runTransaction(catalog, [kv('delete-tree', 'tree/')])
+  t.strictSame(
+    entriesOf(runAtOnce(work)).map(entry => ('key' in entry ? entry.key : '')),
+    [...keys, 'k', ...keys],
+  )
+  t.match(errorsOf(runAtOnce(readTransaction(catalog, [kv('get-tree', '')]))), [{ what: 'Must provide key' }])
 })
 
 void t.test('keys that a transaction deletes stay deleted when it writes under the same prefix again', async t => {
