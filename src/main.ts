@@ -1,10 +1,11 @@
 import { dispatch } from './cli/dispatch.js'
 import { processIo } from './cli/output/io.js'
 
-// A closed pipe (`muster monitor | head`) is not an error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  process.exit(error.code === 'EPIPE' ? 0 : 1)
-})
+// A closed pipe is not an error. The command goes on without its output, so that `muster kv import | head` imports all.
+for (const stream of [process.stdout, process.stderr])
+  stream.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') process.exit(1)
+  })
 
 const io = processIo()
 void dispatch(process.argv.slice(2), io).then(code => {

@@ -33,6 +33,7 @@ export class ChildSignals {
   readonly #child: ChildProcess
   readonly #options: SignalOptions
   #timer: NodeJS.Timeout | undefined
+  #wasTerminated = false
   #wasKilled = false
   #wasInterrupted = false
 
@@ -44,27 +45,39 @@ export class ChildSignals {
   }
 
   get wasTerminated(): boolean {
-    return this.#timer !== undefined
+    return this.#wasTerminated
   }
 
   send(signal: NodeJS.Signals | 0, terminates: boolean): void {
-    const { grouped, reachesGroup, grace } = this.#options
+    const { reachesGroup } = this.#options
     if (supports('signal') || (terminates && !this.#wasInterrupted)) this.#deliver(signal, reachesGroup)
-    if (terminates)
-      this.#timer ??= setTimeout(() => {
-        this.#wasKilled = this.#deliver('SIGKILL', grouped)
-      }, grace)
+    if (!terminates) return
+    this.#wasTerminated = true
+    this.#killAfterGrace()
+  }
+
+  /** Terminates the processes that remain in the group of a child that has exited, unless they have got a signal. */
+  terminateOrphans(): void {
+    if (this.#timer === undefined && supports('signal') && this.#deliver('SIGTERM', true)) this.#killAfterGrace()
   }
 
   /** After a termination signal, waits for the rest of the process group. */
   async waitForGroup(): Promise<void> {
-    while (this.wasTerminated && !this.#wasKilled && this.#deliver(0, true)) await pause(commandClock, groupPollMs)
+    while (this.#timer !== undefined && !this.#wasKilled && this.#deliver(0, true))
+      await pause(commandClock, groupPollMs)
   }
 
   close(): void {
     clearTimeout(this.#timer)
     for (const signal of forwardedSignals) process.off(signal, this.#forward)
     for (const signal of consoleEvents) process.off(signal, this.#onConsoleEvent)
+  }
+
+  #killAfterGrace(): void {
+    const { grouped, grace } = this.#options
+    this.#timer ??= setTimeout(() => {
+      this.#wasKilled = this.#deliver('SIGKILL', grouped)
+    }, grace)
   }
 
   #deliver(signal: NodeJS.Signals | 0, reachesTree: boolean): boolean {

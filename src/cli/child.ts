@@ -41,6 +41,8 @@ export interface ChildOptions {
    * child that handles its termination are left to it.
    */
   readonly supervision?: 'process' | 'group'
+  /** If a signal ends the child, as SIGPIPE may end a shell, the rest of its process group is terminated too. */
+  readonly endsGroup?: boolean
 }
 
 /** Default grace period in milliseconds, the same as in Consul's CLI. */
@@ -51,10 +53,9 @@ const defaultGrace = 5000
  * unless it reads from a terminal, which only the foreground group may do. Processes that ignore a termination signal
  * are killed after the grace period.
  */
-export function startChild(
-  argv: readonly string[],
-  { shell, env, input, inheritInput = false, output, cwd, grace = defaultGrace, supervision }: ChildOptions,
-): Child {
+export function startChild(argv: readonly string[], options: ChildOptions): Child {
+  const { shell, env, input, inheritInput = false, output, cwd } = options
+  const { grace = defaultGrace, supervision, endsGroup = false } = options
   const [program = '', ...rest] = shell ? platform.processes.shell(argv.join(' '), env.SHELL) : argv
   const grouped = !(inheritInput && process.stdin.isTTY)
   const child = spawn(program, rest, {
@@ -75,6 +76,7 @@ export function startChild(
     })
   })
     .then(async exit => {
+      if (endsGroup && reachesGroup && exit.type === 'signal') signals.terminateOrphans()
       // A shell exits at once on the signal, but its children may still run.
       if (reachesGroup && (supervision === undefined || exit.type === 'signal')) await signals.waitForGroup()
       return exit

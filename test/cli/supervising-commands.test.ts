@@ -61,6 +61,22 @@ t.test('muster lock ends its job before it exits on a signal that it does not fo
   t.strictSame([await exited, hasExited(pid)], [1, true])
 })
 
+t.test('muster lock ends the rest of a job whose shell a signal has ended, and the job counts as failed', async t => {
+  const job = 'sleep 100 & echo $! > orphan; kill -PIPE $$'
+  const { exited } = start(t, 'closed', ['lock', '-child-exit-code', 'orphan', job])
+  t.strictSame([await exited, hasExited(Number(read('orphan')))], [2, true])
+})
+
+t.test('muster lock is not suspended while its job runs', async t => {
+  const { child, exited } = await startJob(t, 'suspended', 'stalled')
+  let errors = ''
+  child.stderr?.on('data', (chunk: Buffer) => (errors += chunk.toString()))
+  child.kill('SIGTSTP')
+  await until('it explains why', () => errors.includes('cannot be suspended'))
+  child.kill('SIGTERM')
+  t.equal(await exited, 0)
+})
+
 t.test('muster lock ends its job when it crashes', async t => {
   fs.writeFileSync(file('crash.cjs'), "process.on('SIGWINCH', () => { throw new Error('a bug') })")
   const env = { NODE_OPTIONS: `--require=${file('crash.cjs')}` }
@@ -107,4 +123,31 @@ t.test('muster template goes on rendering after the reader of its log has gone',
 t.test('any other command exits with 0 on a closed pipe, and with 1 on a full disk', async t => {
   t.equal(await start(t, 'closed', ['members']).exited, 0)
   t.equal(await start(t, 'full disk', ['members']).exited, 1)
+})
+
+t.test('a command finishes its writes after its pipe is closed', async t => {
+  const entries = Array.from({ length: 50 }, (_, at) => ({ key: `imported/${at}`, value: '' }))
+  fs.writeFileSync(file('keys.json'), JSON.stringify(entries))
+  t.equal(await start(t, 'closed', ['kv', 'import', '@keys.json']).exited, 0)
+  t.equal(((await (await agent.api('/v1/kv/imported/?keys')).json()) as string[]).length, entries.length)
+})
+
+t.test('a command that would print forever exits with 0 on a closed pipe', async t => {
+  fs.writeFileSync(file('dry'), '{{ keyOrDefault "none" "" }}')
+  for (const args of [
+    ['monitor', '-log-level=debug'],
+    ['changes', '-follow'],
+    ['template', '-dry', '-template=dry:unused'],
+  ]) {
+    const { child } = start(t, 'closed', args)
+    let port = 0
+    await until(`${args[0]} has exited`, async () => {
+      await agent.api('/v1/agent/service/register', {
+        method: 'PUT',
+        body: JSON.stringify({ Name: 'a', Port: ++port }),
+      })
+      return child.exitCode !== null
+    })
+    t.equal(child.exitCode, 0, args.join(' '))
+  }
 })

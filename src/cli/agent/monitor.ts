@@ -19,6 +19,7 @@ export const command: CliCommand = {
   ],
   rejectsArguments: 'select a level with -log-level=LEVEL',
   async run(flags, io) {
+    io.exitOnClosedOutput?.()
     const client = await ApiClient.connect(flags, io)
     const query = {
       loglevel: flagValue(flags, 'log-level') ?? 'info',

@@ -128,6 +128,7 @@ const missingServers = ({ Unresponsive }: ChangeReport): string =>
 
 /** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
 async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
+  io.exitOnClosedOutput?.()
   let after = first.Cursor
   let warning = missingServers(first)
   const age = parseDuration(typeof query.since === 'string' ? query.since : '')

@@ -203,10 +203,11 @@ async function runHolding(
   const child = startChild(argv, {
     shell: isOn(flags, 'shell'),
     grace: killGraceMs,
+    endsGroup: true,
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
   })
-  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const), guardChild(child)])
+  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const), guardChild(child, io)])
   deadline?.close()
   if (first === 'lost') {
     if (deadline?.expired.aborted === true) io.err(`${unconfirmed}\n`)

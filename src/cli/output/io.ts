@@ -25,6 +25,8 @@ export interface Io {
   readonly interrupted: AbortSignal
   /** For a command that supervises something: from now on, a closed or full output neither ends nor delays it. */
   readonly detachOutput?: () => void
+  /** For a command that only prints, and never ends by itself: from now on, it exits with 0 when its pipe is closed. */
+  readonly exitOnClosedOutput?: () => void
 }
 
 export function processIo(): Io {
@@ -49,6 +51,9 @@ export function processIo(): Io {
       return process.stdin
     },
     detachOutput,
+    exitOnClosedOutput: () => {
+      process.stdout.on('error', () => process.exit(0))
+    },
     env: process.env,
     cwd: workingDirectory(),
     color,

@@ -39,7 +39,8 @@ export const command: CliCommand = {
     }
     const settings = readSettings(cliFlags, io)
     if (flagIsSet(settings.flags, 'parse-only')) return parseOnly(settings, io)
-    if (!settings.dry) io.detachOutput?.()
+    if (settings.dry) io.exitOnClosedOutput?.()
+    else io.detachOutput?.()
     const connection = await connectionOf(settings.flags, io)
     const files = new ProcessFiles(io)
     try {
