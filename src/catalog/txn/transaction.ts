@@ -4,6 +4,7 @@ import type { Condition, Revision } from '../../store/index.js'
 import type { CatalogReads, CatalogWrites, CatalogCommand } from '../api.js'
 import { CatalogDraft } from '../commands/draft.js'
 import { WriteSet } from '../commands/write-set.js'
+import type { CapturedEntry } from '../kv/captured-entry.js'
 import { runCheckOp, runNodeOp, runServiceOp } from './catalog-verbs.js'
 import { isInvalidOp } from './failure.js'
 import { assertValidKvOp, kvWriteVerbs, runKvOp, type ResultsAfterWrite } from './kv-verbs.js'
@@ -136,7 +137,7 @@ export function* readTransaction(
   const plan = transaction(ops, authorize, limit, runExceptTrees)(state)
   if ('rejection' in plan) throw plan.rejection
   if ('errors' in plan.result) return plan.result
-  const trees = captureTrees(state, ops, limit)
+  const trees = yield* captureTrees(state, ops, limit)
   const results: TxnResult[] = []
   let bytes = 0
   const add = (result: TxnResult): void => {
@@ -146,7 +147,7 @@ export function* readTransaction(
   }
   for (const [opIndex, ofOp] of plan.result.resultsByOp.entries()) {
     ofOp.forEach(add)
-    yield* visiting(trees[opIndex] ?? [], captured => {
+    yield* visiting(trees.get(opIndex) ?? [], captured => {
       add({ kind: 'kv', entry: captured.decode(), withValue: true })
     })
   }
@@ -161,15 +162,20 @@ function runExceptTrees(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
   return () => []
 }
 
-/** Returns the entries of each operation's tree, all at the same revision. */
-function captureTrees(state: CatalogReads, ops: readonly TxnOp[], { maxBytes }: ResultLimit) {
+/** Returns the entries of each operation's tree. All captures must start at one revision, so only the last yields. */
+function* captureTrees(state: CatalogReads, ops: readonly TxnOp[], { maxBytes }: ResultLimit) {
+  const lastIndex = ops.findLastIndex(readsTree)
+  const trees = new Map<number, readonly CapturedEntry[]>()
   let count = 0
-  return ops.map(op => {
-    const entries = readsTree(op) ? runAtOnce(state.kv.captureBelow(op.data.key)) : []
+  for (const [opIndex, op] of ops.entries()) {
+    if (!readsTree(op)) continue
+    const capture = state.kv.captureBelow(op.data.key)
+    const entries = opIndex === lastIndex ? yield* capture : runAtOnce(capture)
     count += entries.length
     if (count * minResultBytes > maxBytes) throw tooLarge(maxBytes)
-    return entries
-  })
+    trees.set(opIndex, entries)
+  }
+  return trees
 }
 
 function run(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
