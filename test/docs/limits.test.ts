@@ -75,10 +75,10 @@ const sources: Readonly<Record<string, string>> = {
   'Size of a transaction of declared objects': 'declared/transactions maxBytes',
   'Problems for each kind of declared object': 'declared/problems maxFailures',
   'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
-    'app/external-nodes/check-sources maxCatalogChecks',
+    'external-nodes/check-sources maxCatalogChecks',
   "Time for which the agent ignores a check's failures because the agent has run out of file descriptors":
     'checks/descriptor-shortage maxShortageMs',
-  'Fast checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
+  'Fast checks of external nodes that run at once': 'external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
   'Objects that `import` records for `-prune`, counting all sources together': 'model/import-record maxImportedObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',

@@ -9,7 +9,7 @@ import {
 } from '../../model/observed-check.js'
 import type { DeclaredTemplates } from '../declared-templates.js'
 import type { DeclaredWatches } from '../declared-watches.js'
-import type { ExternalChecks } from '../external-nodes/external-checks.js'
+import type { ExternalChecks } from '../../external-nodes/index.js'
 
 export interface CheckObserverDeps {
   readonly agent: Pick<Agent, 'checkChanges' | 'observeChecks' | 'rerunChecks' | 'declared'>

@@ -4,7 +4,7 @@ import type { Declarations } from '../../declared/index.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { ExternalChecks } from '../external-nodes/external-checks.js'
+import { ExternalChecks } from '../../external-nodes/index.js'
 import type { RoleDeps } from './role.js'
 
 interface ServerComponents {

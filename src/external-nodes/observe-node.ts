@@ -1,8 +1,8 @@
-import { checkKeyOf, maintenanceCheckId } from '../../agent/index.js'
-import type { CatalogReads } from '../../catalog/index.js'
-import type { NodeDefinition } from '../../config/index.js'
-import { externalGroup, type ObservedCheck } from '../../model/observed-check.js'
-import type { Runs } from '../../model/run-record.js'
+import { checkKeyOf, maintenanceCheckId } from '../agent/index.js'
+import type { CatalogReads } from '../catalog/index.js'
+import type { NodeDefinition } from '../config/index.js'
+import { externalGroup, type ObservedCheck } from '../model/observed-check.js'
+import type { Runs } from '../model/run-record.js'
 import type { LeaderChecks } from './leader-checks.js'
 
 /** How long an old status may remain in the catalog before the leader replaces it, in ms. */

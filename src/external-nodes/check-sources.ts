@@ -6,12 +6,12 @@ import {
   type ExternalCheck,
   type Node,
   type Topic,
-} from '../../catalog/index.js'
-import { impliedType } from '../../checks/schema/index.js'
-import { checkFromApi, type CheckDefinition, type Settings } from '../../config/index.js'
-import { errorMessage } from '../../lib/errors.js'
-import { sameName } from '../../lib/text/same-name.js'
-import { declaredNodeId } from '../../model/catalog/declared.js'
+} from '../catalog/index.js'
+import { impliedType } from '../checks/schema/index.js'
+import { checkFromApi, type CheckDefinition, type Settings } from '../config/index.js'
+import { errorMessage } from '../lib/errors.js'
+import { sameName } from '../lib/text/same-name.js'
+import { declaredNodeId } from '../model/catalog/declared.js'
 import { withoutServer } from './outputs.js'
 
 /** Maximum checks that the leader runs from definitions in the catalog. */

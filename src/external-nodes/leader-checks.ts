@@ -1,21 +1,15 @@
-import {
-  exactNode,
-  putCheckResults,
-  reapCriticalService,
-  type Catalog,
-  type ExternalResult,
-} from '../../catalog/index.js'
-import { createCheckRunner, type AliasSource, type CheckRunner, type RunnerDependencies } from '../../checks/index.js'
-import type { CheckDefinition, Settings } from '../../config/index.js'
-import { RoundLoop } from '../../declared/index.js'
-import { pause } from '../../lib/async/pause.js'
-import type { StallClock } from '../../lib/async/stall-clock.js'
-import { errorMessage } from '../../lib/errors.js'
-import { BurstLog, DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { summarizeOutput } from '../../agent/index.js'
-import { storedOutput } from '../../model/catalog/entry-limits.js'
-import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
-import { noRuns, type Runs } from '../../model/run-record.js'
+import { exactNode, putCheckResults, reapCriticalService, type Catalog, type ExternalResult } from '../catalog/index.js'
+import { createCheckRunner, type AliasSource, type CheckRunner, type RunnerDependencies } from '../checks/index.js'
+import type { CheckDefinition, Settings } from '../config/index.js'
+import { RoundLoop } from '../declared/index.js'
+import { pause } from '../lib/async/pause.js'
+import type { StallClock } from '../lib/async/stall-clock.js'
+import { errorMessage } from '../lib/errors.js'
+import { BurstLog, DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
+import { summarizeOutput } from '../agent/index.js'
+import { storedOutput } from '../model/catalog/entry-limits.js'
+import { isCheckStatus, type CheckStatus } from '../model/catalog/health.js'
+import { noRuns, type Runs } from '../model/run-record.js'
 import type { AssignedCheck, CheckSource } from './check-sources.js'
 import { checkedBy, isNotChecked, isResult, notCheckedBy, withoutServer } from './outputs.js'
 

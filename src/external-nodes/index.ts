@@ -1,0 +1,1 @@
+export { ExternalChecks } from './external-checks.js'
