@@ -1,20 +1,13 @@
-import { statfsSync, type StatsFs } from 'node:fs'
+import { statfsSync } from 'node:fs'
 import path from 'node:path'
-import { diskMargin } from '../../lib/fs/disk-margin.js'
+import { diskMargin, nearlyFullBytes, type DiskUsage } from '../../lib/fs/disk-margin.js'
 import type { Problem } from '../../lib/problem.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import type { ProblemSource } from './problem-list.js'
 
-/** A disk is nearly full below a tenth of its size, or below this many bytes if that is less. */
-const lowBytes = 1024 ** 3
 /** etcd exits when it cannot preallocate the next segment of its log. */
 const etcdSegmentBytes = 64_000_000
 const minFreeInodes = 100
-
-export type DiskUsage = Pick<StatsFs, 'bsize' | 'blocks' | 'bavail' | 'files' | 'ffree'>
-
-/** The free space below which a disk is nearly full. */
-export const nearlyFullBytes = ({ blocks, bsize }: DiskUsage): number => Math.min(lowBytes, (blocks * bsize) / 10)
 
 /** Whether the disk of the data directory is nearly full. The store may be on a disk of its own. */
 export const diskProblems =

@@ -1,8 +1,7 @@
 import fs from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
-import { nearlyFullBytes, type DiskUsage } from '../problems/disk-problems.js'
+import { nearlyFullBytes, type DiskUsage } from '../../lib/fs/disk-margin.js'
 
 const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
 
@@ -10,10 +9,16 @@ const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
  * Checks that the disk would not be nearly full after the new file is written and the store has doubled. The store
  * doubles while etcd defragments. The check also applies if the file is on another device than the store, because
  * subvolumes and datasets can share their space.
+ * @param storeDirectories where the store may be
  * @throws MusterError SNAPSHOT_NO_SPACE
  */
-export async function assertSpaceFor(bytes: number, usage: DiskUsage, dataDir: string): Promise<void> {
-  const storeBytes = (await bytesIn(path.join(dataDir, storeFolder))) + (await bytesIn(path.join(dataDir, 'etcd')))
+export async function assertSpaceFor(
+  bytes: number,
+  usage: DiskUsage,
+  storeDirectories: readonly string[],
+): Promise<void> {
+  let storeBytes = 0
+  for (const directory of storeDirectories) storeBytes += await bytesIn(directory)
   const reserved = nearlyFullBytes(usage) + storeBytes
   const free = usage.bavail * usage.bsize
   if (free - bytes >= reserved) return

@@ -1,4 +1,5 @@
 import fs from 'node:fs/promises'
+import path from 'node:path'
 import { catalogArchive } from '../../backup/index.js'
 import { clusterIdOf, type Catalog } from '../../catalog/index.js'
 import type { Membership } from '../../cluster/index.js'
@@ -6,6 +7,7 @@ import { isSecondary } from '../../config/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import type { ServerClusterId } from '../cluster/server-cluster-id.js'
+import { storeFolder } from '../lifecycle/data-dir.js'
 import type { RoleDeps } from '../roles/role.js'
 import { assertSpaceFor } from './disk-space.js'
 import { waitForOwnTokens } from './own-tokens.js'
@@ -18,6 +20,7 @@ export function openSnapshots(
   membership: Membership,
 ): SnapshotSchedule {
   const { nodeName, datacenter, dataDir, acl } = settings
+  const storeDirectories = [path.join(dataDir, storeFolder), path.join(dataDir, 'etcd')]
   const closed = closingController()
   let mayLackTokens = acl.enabled && !isSecondary(settings)
   const schedule = new SnapshotSchedule(
@@ -38,7 +41,7 @@ export function openSnapshots(
         const archive = await catalogArchive(saved, { datacenter, term, now: clock.now() })
         return { archive, clusterId: clusterIdOf(saved.entries) }
       },
-      assertSpace: async (directory, bytes) => assertSpaceFor(bytes, await fs.statfs(directory), dataDir),
+      assertSpace: async (directory, bytes) => assertSpaceFor(bytes, await fs.statfs(directory), storeDirectories),
       clock,
       log: log.child('snapshot'),
     },

@@ -8,10 +8,12 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 /** It is nearly full below 10 MB. */
 const disk = (freeMb: number) => ({ bsize: 1e6, blocks: 100, bavail: freeMb, files: 0, ffree: 0 })
 
+const storesIn = (dataDir: string) => [path.join(dataDir, 'store'), path.join(dataDir, 'etcd')]
+
 t.test('a snapshot must not make the disk nearly full', async t => {
   const dataDir = temporaryDirectory(t)
-  await t.resolves(assertSpaceFor(5e6, disk(15), dataDir))
-  await t.rejects(assertSpaceFor(6e6, disk(15), dataDir), {
+  await t.resolves(assertSpaceFor(5e6, disk(15), storesIn(dataDir)))
+  await t.rejects(assertSpaceFor(6e6, disk(15), storesIn(dataDir)), {
     message: 'the disk has 15 MB free, but a snapshot needs 6 MB and must leave 10 MB for the store',
   })
 })
@@ -22,6 +24,6 @@ for (const name of ['store/data.mdb', 'etcd/member/snap/db'])
     const file = path.join(dataDir, name)
     fs.mkdirSync(path.dirname(file), { recursive: true })
     fs.writeFileSync(file, randomBytes(1.5e6), { flush: true })
-    await t.resolves(assertSpaceFor(3e6, disk(15), dataDir))
-    await t.rejects(assertSpaceFor(4e6, disk(15), dataDir), { code: 'SNAPSHOT_NO_SPACE' })
+    await t.resolves(assertSpaceFor(3e6, disk(15), storesIn(dataDir)))
+    await t.rejects(assertSpaceFor(4e6, disk(15), storesIn(dataDir)), { code: 'SNAPSHOT_NO_SPACE' })
   })
