@@ -52,7 +52,7 @@ const modules = {
   'consumers/template': ['consumers/watch', 'config', 'lib/go-template'],
   'consumers/exec': ['catalog'],
   'migration': ['backup', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store'],
-  'backup': [],
+  'backup': ['config', 'catalog'],
   'changes': ['catalog'],
   'fleet': ['catalog'],
   'external-nodes': ['declared', 'agent', 'checks', 'checks/schema', 'config', 'catalog'],

@@ -140,7 +140,7 @@ export default tseslint.config(
       // Ages and deadlines from before a restart.
       'src/changes/{change-log,files,reader}.ts',
       'src/agent/{agent,reconcile/record-store}.ts',
-      'src/app/snapshots/snapshot-schedule.ts',
+      'src/backup/schedule/snapshot-schedule.ts',
       'src/checks/kinds/ttl/runner.ts',
       'src/cluster/client/views/persisted-views.ts',
       'src/consumers/template/source-writers.ts',

@@ -32,7 +32,7 @@ import type { ExternalChecks } from '../../external-nodes/index.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { PreviousStore } from './previous-store.js'
-import type { SnapshotSchedule } from '../snapshots/snapshot-schedule.js'
+import type { SnapshotSchedule } from '../../backup/index.js'
 
 export interface RoleDeps {
   readonly settings: Settings

@@ -10,7 +10,7 @@ import {
 } from '../../fleet/index.js'
 import type { FleetSource } from '../../http/index.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { SnapshotSchedule } from '../snapshots/snapshot-schedule.js'
+import type { SnapshotSchedule } from '../../backup/index.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
 import { pause } from '../../lib/async/pause.js'

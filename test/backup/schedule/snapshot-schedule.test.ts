@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { SnapshotSchedule, type SnapshotScheduleDeps } from '../../../src/app/snapshots/snapshot-schedule.js'
+import { SnapshotSchedule, type SnapshotScheduleDeps } from '../../../src/backup/schedule/snapshot-schedule.js'
 import { readArchive, writeArchive } from '../../../src/backup/index.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'

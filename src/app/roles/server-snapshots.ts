@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises'
 import path from 'node:path'
-import { catalogArchive } from '../../backup/index.js'
+import { catalogArchive, assertSpaceFor, waitForOwnTokens, SnapshotSchedule } from '../../backup/index.js'
 import { clusterIdOf, type Catalog } from '../../catalog/index.js'
 import type { Membership } from '../../cluster/index.js'
 import { isSecondary } from '../../config/index.js'
@@ -8,10 +8,7 @@ import { closingController } from '../../lib/async/closing-controller.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import type { ServerClusterId } from '../cluster/server-cluster-id.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
-import type { RoleDeps } from '../roles/role.js'
-import { assertSpaceFor } from './disk-space.js'
-import { waitForOwnTokens } from './own-tokens.js'
-import { SnapshotSchedule } from './snapshot-schedule.js'
+import type { RoleDeps } from './role.js'
 
 export function openSnapshots(
   { settings, load, clock, log, metrics, problems, closers }: RoleDeps,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { waitForOwnTokens } from '../../../src/app/snapshots/own-tokens.js'
+import { waitForOwnTokens } from '../../../src/backup/schedule/own-tokens.js'
 import { addToken } from '../../acl/store/requests.js'
 import { openCatalog, uuid } from '../../catalog/samples.js'
 import { settingsWith } from '../../http/support/settings.js'

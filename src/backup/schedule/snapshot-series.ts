@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import fs from 'node:fs/promises'
 import path from 'node:path'
-import { checkArchive, stateLimit } from '../../backup/index.js'
+import { checkArchive, stateLimit } from '../archive.js'
 import { errorCode } from '../../lib/errors.js'
 import { replaceVerified, withoutTemporarySuffix } from '../../lib/fs/durable-files.js'
 import { recordedSync } from '../../lib/fs/failed-writes.js'

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
-import { assertSpaceFor } from '../../../src/app/snapshots/disk-space.js'
+import { assertSpaceFor } from '../../../src/backup/schedule/disk-space.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 /** It is nearly full below 10 MB. */

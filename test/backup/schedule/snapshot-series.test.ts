@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { SnapshotSeries } from '../../../src/app/snapshots/snapshot-series.js'
+import { SnapshotSeries } from '../../../src/backup/schedule/snapshot-series.js'
 import { formatSnapshotName } from '../../../src/model/snapshot-name.js'
 import { uuid } from '../../catalog/samples.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
