@@ -2,16 +2,21 @@ import { excludePrefix } from '../../migration/index.js'
 import { setMirrorExclusions, type Catalog } from '../../catalog/index.js'
 import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
-import { DeduplicatingLog } from '../../lib/telemetry/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { consulApiOf } from './consul-api.js'
 
 type MirrorSettings = Settings['mirror']
-type ExclusionDeps = Pick<RoleDeps, 'clock' | 'log'> & { readonly catalog: Catalog }
+
+interface ExclusionDeps {
+  readonly catalog: Catalog
+  readonly clock: Clock
+  readonly log: Logger
+}
 
 const retryDelayMs = 1000
 

@@ -2,18 +2,22 @@ import { Exporter, exposedNames, type ConsulCache } from '../../migration/index.
 import type { Catalog } from '../../catalog/index.js'
 import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import type { Problem } from '../../lib/problem.js'
-import { DeduplicatingLog } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
 import { exportProblems, stoppedExportProblems } from '../problems/export-problems.js'
-import type { RoleDeps } from '../roles/role.js'
 import { consulApiOf } from './consul-api.js'
 
-interface MirrorExportDeps extends Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'metrics'> {
+interface MirrorExportDeps {
+  readonly settings: Settings
   readonly catalog: Catalog
   readonly anyone: () => Promise<readonly AclAuthorizer[]>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
 }
 
 /** Runs the export to Consul on the leader, and reports its state. */

@@ -1,7 +1,9 @@
 import type { Settings } from '../../config/index.js'
 import { sameData } from '../../lib/data/plain-data.js'
+import type { Problem } from '../../lib/problem.js'
+import type { Metrics } from '../../lib/telemetry/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import { MirrorFailures } from '../problems/mirror-problems.js'
-import type { RoleDeps } from '../roles/role.js'
 import { MirrorExclusions } from './exclusions.js'
 import { MirrorExport } from './export.js'
 import { startMirroring } from './inbound.js'
@@ -10,7 +12,11 @@ import { ConsulCache } from '../../migration/index.js'
 import { consulApiOf } from './consul-api.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 
-type MirrorTaskDeps = MirrorProtectionDeps & Pick<RoleDeps, 'problems' | 'metrics'>
+interface MirrorTaskDeps extends MirrorProtectionDeps {
+  /** The agent's list of problems. A source returns the current problems that the caller may see. */
+  readonly problems: { add(...sources: readonly ((caller: Caller) => readonly Problem[])[]): void }
+  readonly metrics: Metrics
+}
 
 /** The leader task that mirrors Consul and exports to it. It starts again when its settings change. */
 export class MirrorTask {

@@ -1,4 +1,4 @@
-import type { AclAuthorizer } from '../../model/acl/access.js'
+import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
 import {
   exposedKinds,
@@ -10,7 +10,6 @@ import {
   type Exposure,
 } from '../../migration/index.js'
 import type { Catalog } from '../../catalog/index.js'
-import type { RpcTokenResolver } from '../../cluster/index.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorCode } from '../../lib/errors.js'
@@ -29,8 +28,8 @@ interface MirrorCondition {
 export interface MirrorProtectionDeps {
   readonly settings: Settings
   readonly catalog: Catalog
-  /** Undefined if ACLs are disabled. */
-  readonly callers: RpcTokenResolver | undefined
+  /** Resolves a token. Undefined if ACLs are disabled. */
+  readonly callers: { of(secret: string): Caller | Promise<Caller> } | undefined
   readonly tokens: { readonly default: string }
   readonly clock: Clock
   readonly log: Logger
