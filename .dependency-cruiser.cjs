@@ -51,7 +51,7 @@ const modules = {
   'consumers/watch': ['config'],
   'consumers/template': ['consumers/watch', 'config', 'lib/go-template'],
   'consumers/exec': ['catalog'],
-  'migration': ['backup', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store'],
+  'migration': ['backup', 'config', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store', 'lib/tls'],
   'backup': ['config', 'catalog'],
   'changes': ['catalog'],
   'fleet': ['catalog'],

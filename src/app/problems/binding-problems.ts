@@ -5,7 +5,7 @@ import type { Problem } from '../../lib/problem.js'
 import type { Caller } from '../../model/acl/access.js'
 import { nodeOfAgentToken } from '../../model/acl/agent-token-names.js'
 import { buildOf } from '../../version.js'
-import { countWithNames } from './count-with-names.js'
+import { countWithNames } from '../../lib/text/count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
 /**

@@ -1,6 +1,6 @@
 import { tableOf, type Catalog } from '../../catalog/index.js'
 import { grouped } from '../../lib/data/grouped.js'
-import { countWithNames } from './count-with-names.js'
+import { countWithNames } from '../../lib/text/count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
 const registerAgain = 'restart the agent of that node, or repeat the registration if the node has no agent'

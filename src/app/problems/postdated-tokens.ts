@@ -3,7 +3,7 @@ import { declaredLocation, type CatalogReads } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
 import { minutes } from '../../lib/time/duration.js'
-import { countWithNames } from './count-with-names.js'
+import { countWithNames } from '../../lib/text/count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** How far the clocks of two servers may differ. */

@@ -1,7 +1,7 @@
 import { describeRevived, revivedTokens } from '../../acl/store/index.js'
 import { awaitedNodesOf, type CatalogReads } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { countWithNames } from './count-with-names.js'
+import { countWithNames } from '../../lib/text/count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** The nodes of a restored snapshot whose agents have not returned. */

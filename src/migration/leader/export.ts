@@ -1,4 +1,6 @@
-import { Exporter, exposedNames, type ConsulCache } from '../../migration/index.js'
+import { Exporter } from '../export/exporter.js'
+import { exposedNames } from '../protection.js'
+import type { ConsulCache } from '../cache/consul-cache.js'
 import type { Catalog } from '../../catalog/index.js'
 import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
@@ -8,7 +10,7 @@ import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
-import { exportProblems, stoppedExportProblems } from '../problems/export-problems.js'
+import { exportProblems, stoppedExportProblems } from './export-problems.js'
 import { consulApiOf } from './consul-api.js'
 
 interface MirrorExportDeps {

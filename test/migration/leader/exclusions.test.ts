@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { MirrorExclusions } from '../../../src/app/migration/exclusions.js'
+import { MirrorExclusions } from '../../../src/migration/leader/exclusions.js'
 import { memberAlive, memberLeft, setMirrorExclusions, startMirror } from '../../../src/catalog/index.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { openCatalog } from '../../catalog/samples.js'

@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
-import { MirrorExport } from '../../../src/app/migration/export.js'
-import { startMirroring } from '../../../src/app/migration/inbound.js'
+import { MirrorExport } from '../../../src/migration/leader/export.js'
+import { startMirroring } from '../../../src/migration/leader/inbound.js'
 import { memberAlive } from '../../../src/catalog/index.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
@@ -12,8 +12,8 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { until } from '../../support/until.js'
-import { runningCache } from '../../migration/cache/running-cache.js'
-import { consulApiOf } from '../../../src/app/migration/consul-api.js'
+import { runningCache } from '../cache/running-cache.js'
+import { consulApiOf } from '../../../src/migration/leader/consul-api.js'
 
 async function open(t: Test, responses: Parameters<typeof startApiStub>[1] = {}) {
   const { catalog } = await openCatalog(t)

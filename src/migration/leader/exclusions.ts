@@ -1,4 +1,4 @@
-import { excludePrefix } from '../../migration/index.js'
+import { excludePrefix } from '../mirror/exclusions.js'
 import { setMirrorExclusions, type Catalog } from '../../catalog/index.js'
 import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { MirrorProtection, type MirrorProtectionDeps } from '../../../src/app/migration/protection.js'
+import { MirrorProtection, type MirrorProtectionDeps } from '../../../src/migration/leader/protection.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { settingsWith } from '../../http/support/settings.js'
@@ -7,7 +7,7 @@ import { startApiStub } from '../../support/api-stub.js'
 import { callerAllowed } from '../../support/caller.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { runningCache } from '../../migration/cache/running-cache.js'
+import { runningCache } from '../cache/running-cache.js'
 
 const { acl, mirror } = settingsWith()
 const bootstrapped = { ...acl, enabled: true, tokens: { ...acl.tokens, initialManagement: 'root' } }

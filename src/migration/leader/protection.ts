@@ -1,14 +1,9 @@
 import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
-import {
-  exposedKinds,
-  exposedNames,
-  findExposure,
-  protectionAdvice,
-  type ConsulApi,
-  type ConsulCache,
-  type Exposure,
-} from '../../migration/index.js'
+import { exposedKinds, exposedNames, protectionAdvice } from '../protection.js'
+import { findExposure, type Exposure } from '../mirror/exposure.js'
+import type { ConsulApi } from '../mirror/consul-client.js'
+import type { ConsulCache } from '../cache/consul-cache.js'
 import type { Catalog } from '../../catalog/index.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'

@@ -1,8 +1,8 @@
-import type { MirrorDeps } from '../../migration/index.js'
+import type { MirrorDeps } from '../mirror/mirror.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import type { MirrorFailures } from '../problems/mirror-problems.js'
+import type { MirrorFailures } from './mirror-problems.js'
 
 interface ReportDeps {
   readonly failures: MirrorFailures

@@ -1,4 +1,4 @@
-import { count } from '../../lib/text/count.js'
+import { count } from './count.js'
 
 const maxNames = 3
 

@@ -1,4 +1,4 @@
-import type { ConsulApi } from '../../migration/index.js'
+import type { ConsulApi } from '../mirror/consul-client.js'
 import type { Settings } from '../../config/index.js'
 import { readTlsFiles } from '../../lib/tls/index.js'
 

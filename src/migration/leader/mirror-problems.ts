@@ -1,7 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
-import { toleratedLagMs } from '../../migration/index.js'
+import { toleratedLagMs } from '../pacing.js'
 
 /** The current failures of the Consul mirror, by part. Names no key, node or service. */
 export class MirrorFailures {

@@ -1,10 +1,13 @@
-import { exposedKinds, toleratedLagMs, type ConflictReason, type ExportResult } from '../../migration/index.js'
+import { exposedKinds } from '../protection.js'
+import { toleratedLagMs } from '../pacing.js'
+import type { ConflictReason } from '../export/plan.js'
+import type { ExportResult } from '../export/exporter.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { Caller } from '../../model/acl/access.js'
-import { countWithNames } from './count-with-names.js'
+import { countWithNames } from '../../lib/text/count-with-names.js'
 
 export interface ExportState {
   /** Of Consul. */
