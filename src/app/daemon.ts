@@ -235,7 +235,18 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   // DNS and HTTP. Templates and remote execution use the HTTP API, which in turn reports on or notifies them.
   const { acl, access } = openHttpAcl(role, deps)
   const init =
-    server && new server.ClusterInit({ config, agent, membership, rpc, identities, access, restart, clock, log })
+    server
+    && new server.ClusterInit({
+      config,
+      agent,
+      membership,
+      identity: identities.agent,
+      rpcServer: rpc.server,
+      localCredential: access?.localCredential,
+      restart,
+      clock,
+      log,
+    })
   const dns = openDns(deps, role, agent)
   const templates = new DeclaredTemplates({
     agent,

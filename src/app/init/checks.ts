@@ -10,7 +10,6 @@ import {
   type Settings,
 } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
 
 export const cannotInit = (message: string, hint: string): MusterError =>
   new MusterError('INIT_REJECTED', message, { status: 409, hint })
@@ -21,11 +20,12 @@ const addMachinesHint = 'with ACLs and encryption, "muster join-token create" ad
 interface RunningAgent {
   readonly settings: Settings
   readonly isEncrypted: boolean
+  readonly hasPersistedToken: boolean
   /** The other agents that have joined it, over the LAN or the WAN. */
   readonly others: readonly string[]
 }
 
-export function assertIsUnsecuredAndAlone({ settings, isEncrypted, others }: RunningAgent): void {
+export function assertIsUnsecuredAndAlone({ settings, isEncrypted, hasPersistedToken, others }: RunningAgent): void {
   if (settings.dev)
     throw cannotInit(
       'this agent runs with -dev, so it persists nothing',
@@ -40,7 +40,7 @@ export function assertIsUnsecuredAndAlone({ settings, isEncrypted, others }: Run
       `this agent already has ${settings.acl.enabled ? 'ACLs' : 'an encryption key'}, which "muster init" did not set up`,
       `to complete that, see "Set up a cluster by hand" in the chapter "Security" of the manual; ${addMachinesHint}`,
     )
-  if (hasPersistedAgentToken(settings.dataDir))
+  if (hasPersistedToken)
     throw cannotInit(
       'this agent has tokens from an earlier set-up, which would override the new ones',
       'remove acl-tokens.json from its data directory and restart it, then repeat the command',

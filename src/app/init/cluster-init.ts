@@ -2,13 +2,15 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { AgentApi } from '../../agent/index.js'
 import type { Membership } from '../../cluster/index.js'
+import type { RpcServer } from '../../cluster/rpc/index.js'
 import { machineInterfaces, type AgentHistory, type Settings } from '../../config/index.js'
-import type { HttpServerOptions } from '../../http/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { assertWritable } from '../../lib/fs/folder.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { AgentIdentity } from '../../lib/tls/index.js'
 import { initFileName, initProof, type InitPlan } from '../../model/cluster-init.js'
 import { unavailablePort } from '../cluster/unavailable-port.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { AgentConfig } from './agent-config.js'
 import {
   assertHasBind,
   assertIsUnsecuredAndAlone,
@@ -21,12 +23,17 @@ import {
 import { initFileIn, missingInitFile } from './init-file.js'
 import { addressWarnings, etcdWarnings, gitWarnings, tokenWarnings } from './warnings.js'
 
-interface ClusterInitDeps
-  extends Pick<RoleDeps, 'rpc' | 'identities' | 'clock' | 'log'>, Pick<HttpServerOptions, 'access'> {
-  readonly config: StartConfig
+interface ClusterInitDeps {
+  readonly config: AgentConfig
   readonly agent: AgentApi
   readonly membership: Membership
+  readonly identity: Pick<AgentIdentity, 'keyring'>
+  readonly rpcServer: Pick<RpcServer, 'ports'>
+  /** Undefined without ACLs or without a data directory. */
+  readonly localCredential: { readonly secret: string } | undefined
   readonly restart: () => void
+  readonly clock: Clock
+  readonly log: Logger
 }
 
 /** Time for the response to be sent before the agent restarts. */
@@ -52,7 +59,7 @@ export class ClusterInit {
    * @throws MusterError INIT_REJECTED
    */
   async plan(bind: string): Promise<InitPlan> {
-    const { config, agent, identities } = this.#deps
+    const { config, agent, identity } = this.#deps
     const { settings } = config
     const activeFile = settings.acl.enabled ? initFileIn(config.initial.load) : undefined
     if (activeFile !== undefined) {
@@ -68,7 +75,12 @@ export class ClusterInit {
         SetsSnapshots: false,
       }
     }
-    assertIsUnsecuredAndAlone({ settings, isEncrypted: identities.agent.keyring !== undefined, others: this.#others })
+    assertIsUnsecuredAndAlone({
+      settings,
+      isEncrypted: identity.keyring !== undefined,
+      hasPersistedToken: config.hasPersistedAgentToken(settings.dataDir),
+      others: this.#others,
+    })
     const load = config.preview(singleServer)
     const ownFile = initFileIn(load)
     const file = ownFile ?? this.#newFile()
@@ -113,8 +125,7 @@ export class ClusterInit {
     file: string,
     next: Settings,
   ): Promise<Omit<InitPlan, 'State' | 'Bind' | 'SetsUi' | 'SetsSnapshots'>> {
-    const { access, config } = this.#deps
-    const localCredential = access?.localCredential?.secret
+    const { localCredential, config } = this.#deps
     const { initialManagement } = config.settings.acl.tokens
     return {
       File: path.resolve(file),
@@ -127,7 +138,7 @@ export class ClusterInit {
         ...addressWarnings(next),
         ...(await etcdWarnings(next)),
       ],
-      Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential),
+      Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential.secret),
     }
   }
 
@@ -170,9 +181,9 @@ export class ClusterInit {
   }
 
   async #assertCanRestart(next: Settings): Promise<void> {
-    const { config, rpc } = this.#deps
+    const { config, rpcServer } = this.#deps
     assertNoPendingRestart(config.settings, next)
-    const port = await unavailablePort(config.settings, next, rpc.server.ports.lan !== 0)
+    const port = await unavailablePort(config.settings, next, rpcServer.ports.lan !== 0)
     if (port !== undefined) throw cannotInit(`the agent cannot listen on ${port.address}`, port.hint)
   }
 }

@@ -9,7 +9,6 @@ import {
   expandEnvFlag,
   assertRoleSupported,
   machineInterfaces,
-  type AgentHistory,
   type ConfigFormat,
   type ConfigLoad,
   type LastGoodStore,
@@ -17,26 +16,20 @@ import {
 } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform } from '../../lib/platform/index.js'
+import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
+import type { AgentConfig } from '../init/agent-config.js'
 import { openDataDir } from './data-dir.js'
 import { previousDataDirs, recordDataDir, usedDataDirs } from './previous-data-dir.js'
 import { readHistory } from './role-file.js'
 import { lacksSetup, withSetupCopies } from './setup-copies.js'
 
 /** The agent's startup configuration and persisted state. */
-export interface StartConfig {
+export interface StartConfig extends AgentConfig {
   readonly source: ConfigSource
   readonly initial: InitialLoad
-  readonly settings: Settings
   readonly persistence: Persistence
-  readonly paths: readonly string[]
-  readonly format: ConfigFormat | undefined
   /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
   setKnownServices(ids: () => Iterable<string>): void
-  /**
-   * The configuration that a restart would load if the data directory had these changes. Changes nothing.
-   * @param defaultFlags values for flags that the agent was started without
-   */
-  preview(history?: Partial<AgentHistory>, defaultFlags?: Readonly<Record<string, string>>): ConfigLoad
   /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
   persistLastGood(): void
 }
@@ -77,15 +70,14 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const dataDirs = isDev ? [] : (isClean(first.load) ? usedDataDirs : previousDataDirs)(paths, first.load, dataDirFlag)
   const restored = restore(dataDirs, dataDir => completeAttempt(first, openDataDir(dataDir, clock, log), attempt))
   const { source, bufferedLastGood, load } = restored ?? first
-  if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)
-  assertRoleSupported(load.settings)
-  const { dataDir } = load.settings
+  const settings = settingsToStartWith(load)
+  const { dataDir } = settings
   const persistence =
     restored?.persistence ?? (isDev || dataDir === '' ? noPersistence() : openDataDir(dataDir, clock, log))
-  persistence.setNodeName(load.settings.nodeName)
+  persistence.setNodeName(settings.nodeName)
   return {
     source,
-    settings: load.settings,
+    settings,
     persistence,
     paths,
     format,
@@ -99,11 +91,19 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
         folder => ({ ...readHistory(folder), ...history }),
         withDefaults(flags, defaultFlags),
       ).start(),
+    readHistory,
+    hasPersistedAgentToken,
     persistLastGood: () => {
       bufferedLastGood.flushTo(isDev ? persistence.lastGood : withSetupCopies(persistence.lastGood, dataDir, log))
       if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)
     },
   }
+}
+
+function settingsToStartWith(load: ConfigLoad): Settings {
+  if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)
+  assertRoleSupported(load.settings)
+  return load.settings
 }
 
 const withDefaults = (flags: ParsedFlags, defaults: Readonly<Record<string, string>>): ParsedFlags => ({

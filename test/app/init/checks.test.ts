@@ -74,9 +74,7 @@ t.test('muster init accepts settings that agree with its own, and only a complet
 })
 
 t.test('muster init accepts only a single server without other members, ACLs, a key or persisted tokens', async t => {
-  const fresh = { settings: settingsOf(t, {}), isEncrypted: false, others: [] }
-  const dataDir = temporaryDirectory(t)
-  fs.writeFileSync(path.join(dataDir, 'acl-tokens.json'), '{"agent":"earlier"}')
+  const fresh = { settings: settingsOf(t, {}), isEncrypted: false, hasPersistedToken: false, others: [] }
   t.doesNotThrow(() => {
     assertIsUnsecuredAndAlone(fresh)
   })
@@ -86,7 +84,7 @@ t.test('muster init accepts only a single server without other members, ACLs, a 
     [{ others: ['n2'] }, /already a server of a cluster, with n2/],
     [{ settings: settingsOf(t, { acl: { enabled: true } }) }, /already has ACLs/],
     [{ isEncrypted: true }, /already has an encryption key/],
-    [{ settings: { ...fresh.settings, dataDir } }, /tokens from an earlier set-up/],
+    [{ hasPersistedToken: true }, /tokens from an earlier set-up/],
   ] as const)
     t.throws(() => {
       assertIsUnsecuredAndAlone({ ...fresh, ...changes })

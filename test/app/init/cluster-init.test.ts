@@ -12,8 +12,8 @@ function open(t: Test, written: object, more: object = {}) {
   const init = new ClusterInit({
     config,
     agent: { services: () => new Map(), checks: () => new Map(), declared: config.initial.load.declared },
-    identities: { agent: {} },
-    rpc: { server: { ports: { lan: 0 } } },
+    identity: {},
+    rpcServer: { ports: { lan: 0 } },
     membership: { members: () => [], wanMembers: () => [] },
     clock: new FakeClock(),
     log: new RecordingLog(),
@@ -26,12 +26,18 @@ void t.test('init does not plan for an agent that is secured, has company or has
   const member = { name: 'db', status: 'alive' }
   for (const [written, more, expected] of [
     [{ acl: { enabled: true } }, {}, /already has ACLs/],
-    [{}, { identities: { agent: { keyring: {} } } }, /already has an encryption key/],
+    [{}, { identity: { keyring: {} } }, /already has an encryption key/],
     [{}, { membership: { members: () => [member], wanMembers: () => [] } }, /cluster, with db/],
     [{}, { membership: { members: () => [], wanMembers: () => [member] } }, /cluster, with db/],
     [{ acl: { tokens: { dns: 'own' } } }, {}, /"acl.tokens.dns" .* conflicts/],
   ] as const)
     await t.rejects(open(t, written, more).init.plan(''), expected)
+})
+
+void t.test('init does not plan for an agent with a persisted token', async t => {
+  const { init, config } = open(t, {})
+  fs.writeFileSync(path.join(config.settings.dataDir, 'acl-tokens.json'), '{"agent":"earlier"}')
+  await t.rejects(init.plan(''), /tokens from an earlier set-up/)
 })
 
 void t.test('init does not restart an agent without its file, or with other changes pending', async t => {
