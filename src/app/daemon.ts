@@ -175,21 +175,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
   const opened = await (server?.openRole(deps, options, singleServerStore)
     ?? clientRole(deps, { persistence, restart }))
-  const role = withEnrollment(opened, {
-    settings,
-    nodeId,
-    config,
-    rpc,
-    identities,
-    tokens,
-    secrets,
-    restart,
-    clock,
-    random,
-    log,
-    problems,
-    closers,
-  })
+  const role = withEnrollment(opened, deps, { config, restart })
   const { catalog, callers } = role
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') {

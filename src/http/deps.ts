@@ -1,4 +1,5 @@
 import type { InitPlan } from '../model/cluster-init.js'
+import type { JoinTokenIssuer } from '../model/acl/enrollment.js'
 import type { Caller } from '../model/acl/access.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
@@ -103,13 +104,6 @@ export interface DeclarationReports {
     load: { readonly declared: Declared; readonly settings: Settings },
     caller: Caller,
   ): Promise<{ readonly changes: readonly PlannedChange[]; readonly diagnostics: readonly Diagnostic[] }>
-}
-
-/** What a server contributes to a join token. `ca` is the public key of the servers' current CA. */
-export interface JoinTokenIssuer {
-  ca(): string | undefined
-  /** @throws MusterError JOIN_TOKENS_UNAVAILABLE */
-  prepare(): { readonly ca: string; readonly addresses: readonly string[] }
 }
 
 /** A server's own change log, and the way to those of the other servers. */

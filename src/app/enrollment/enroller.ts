@@ -1,6 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import PQueue from 'p-queue'
-import { requestEnrollment, type EnrollmentTargets, type JoinFailure } from '../../cluster/index.js'
+import type { Catalog } from '../../catalog/index.js'
+import {
+  requestEnrollment,
+  type EnrollmentTargets,
+  type JoinFailure,
+  type Membership,
+  type RpcTokenResolver,
+} from '../../cluster/index.js'
+import type { RpcServer } from '../../cluster/rpc/index.js'
+import type { Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { jittered } from '../../lib/async/jittered.js'
 import { pause } from '../../lib/async/pause.js'
@@ -12,38 +22,49 @@ import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { decodeLeniently } from '../../lib/text/decode-text.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { hasSecretShape } from '../../lib/text/secret-shapes.js'
+import type { AgentIdentity } from '../../lib/tls/index.js'
 import type { AgentSecrets } from '../../model/acl/enrollment.js'
 import { parseJoinString, type JoinString } from '../../model/acl/join-string.js'
-import { openAutoJoin } from '../cluster/auto-join.js'
-import { removeForeignKeyring } from '../cluster/keyring-file.js'
-import { replaceIdentity } from '../cluster/new-node-id.js'
-import { hasSecretShape } from '../../lib/text/secret-shapes.js'
-import { openProbeKey } from '../cluster/probe-key.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
+import type { AgentConfig } from '../init/agent-config.js'
 import { pendingEnrollment, persistEnrollment, persistPending, readEnrollment } from './enrollment-file.js'
 import { newName, renameProblem, returnToEnrollment } from './host-name-change.js'
 import { createTokenCommand, joinAgainHint, unknownTokensHint } from './join-again-hint.js'
 import { assertAddresses } from './join-arguments.js'
 import { preflight, settingsWith } from './preflight.js'
 
-export interface EnrollerDeps extends Pick<
-  RoleDeps,
-  | 'settings'
-  | 'nodeId'
-  | 'rpc'
-  | 'identities'
-  | 'tokens'
-  | 'secrets'
-  | 'clock'
-  | 'random'
-  | 'log'
-  | 'problems'
-  | 'closers'
-> {
-  readonly config: StartConfig
+type Targets = Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>
+
+/** The agent's files that depend on which machine it is, and of which cluster. */
+interface IdentityFiles {
+  /** Returns the probe key, which it creates if there is none. */
+  probeKey(): string
+  /** Discards what a clone has inherited from its original, and persists the new ID. Resolves with fields to log. */
+  replaceNodeId(id: string): Promise<object>
+  /** Removes the keyring unless it has this key. */
+  removeForeignKeyring(key: string): void
+}
+
+export interface EnrollerDeps {
+  readonly settings: Settings
+  readonly nodeId: string
+  readonly config: AgentConfig
+  /** The servers from `start_join` and `retry_join`. */
+  readonly configuredTargets: Targets
+  readonly files: IdentityFiles
+  readonly identity: Pick<AgentIdentity, 'keyring'>
+  readonly rpcServer: Pick<RpcServer, 'ports'>
+  readonly tokens: { readonly agent: string }
+  readonly catalog: Catalog
+  readonly membership: Pick<Membership, 'leader'>
+  /** Undefined if ACLs are disabled. */
+  readonly callers: RpcTokenResolver | undefined
   /** Restarts the agent within the process. */
   readonly restart: () => void
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
 }
 
 /** How often an enrolled agent checks that the servers know its tokens. */
@@ -57,31 +78,32 @@ const maxFileBytes = 64 * 1024
  */
 export class Enroller {
   readonly #deps: EnrollerDeps
-  readonly #role: Pick<AgentRole, 'catalog' | 'callers' | 'membership'>
   readonly #log: Logger
   readonly #closing = closingController()
   readonly #attempts = new PQueue({ concurrency: 1 })
-  readonly #configured: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>
   #failure: (JoinFailure & { readonly since: number }) | undefined
   #hasEnrolled = false
 
-  constructor(deps: EnrollerDeps, role: Pick<AgentRole, 'catalog' | 'callers' | 'membership'>) {
-    const { settings } = deps
+  constructor(deps: EnrollerDeps) {
     this.#deps = deps
-    this.#role = role
     this.#log = deps.log.child('cluster')
-    const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
-    this.#configured = { addresses: [...settings.cluster.startJoin, ...addresses], autoJoin }
-    deps.problems.add(() => this.#problems())
-    deps.closers.add('enrollment', async () => {
-      this.#closing.abort()
-      await this.#attempts.onIdle()
-    })
   }
 
   /** Why the agent is not enrolled, or is not accepted any more. It names no secret. */
   get failure(): JoinFailure | undefined {
     return newName(this.#deps.settings) === undefined ? this.#failure : undefined
+  }
+
+  problems(): readonly Problem[] {
+    if (this.#failure === undefined) return []
+    if (this.failure === undefined) return [renameProblem(this.#deps.settings, this.#failure)]
+    const { reason: cause, hint = joinAgainHint(this.#deps.settings), since } = this.#failure
+    return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    await this.#attempts.onIdle()
   }
 
   start(): void {
@@ -96,21 +118,21 @@ export class Enroller {
    */
   readonly enroll = (text: string, addresses: readonly string[]): Promise<boolean> =>
     this.#attempts.add(async () => {
-      const { settings } = this.#deps
+      const { settings, catalog, membership, callers, tokens, configuredTargets } = this.#deps
       const token = parseJoinString(text)
       await assertAddresses(addresses)
       if (this.#hasEnrolled) return true
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
       // An enrolled server without a current catalog may have been removed, so it enrolls again. It reuses its secrets,
       // because it may also still be joining with them.
-      const isCurrent = this.#role.catalog.loaded && this.#role.membership.leader() !== ''
+      const isCurrent = catalog.loaded && membership.leader() !== ''
       const isCutOffServer = isEnrolled && settings.server && !isCurrent
       const isRenamed = newName(settings) !== undefined
       // The machine may have been removed a moment ago, while its token is still cached.
-      if (isEnrolled) await this.#role.callers?.refresh?.(this.#deps.tokens.agent)
+      if (isEnrolled) await callers?.refresh?.(tokens.agent)
       if (isEnrolled && !isCutOffServer && !isRenamed && !(await this.#areTokensUnknown())) return false
       const secrets = isCutOffServer ? readEnrollment(settings.dataDir)?.secrets : undefined
-      await this.#enroll(token, addresses.length > 0 ? { addresses } : this.#configured, secrets)
+      await this.#enroll(token, addresses.length > 0 ? { addresses } : configuredTargets, secrets)
       return true
     })
 
@@ -140,11 +162,11 @@ export class Enroller {
   }
 
   async #enrollIfNeeded(): Promise<void> {
-    const { settings } = this.#deps
+    const { settings, membership, configuredTargets } = this.#deps
     const { enrollment: state, joinTokenFile, dataDir, nodeName } = settings
     const isOwn = state === 'done' && newName(settings) === undefined
     // A client agent knows a leader only if a server has accepted its last heartbeat.
-    const isAccepted = !settings.server && this.#role.membership.leader() !== ''
+    const isAccepted = !settings.server && membership.leader() !== ''
     if (this.#hasEnrolled || (isOwn && (isAccepted || !(await this.#areTokensUnknown())))) return
     const enrollment = readEnrollment(dataDir)
     if (joinTokenFile === '') {
@@ -160,15 +182,12 @@ export class Enroller {
     const token = readTokenFile(settings)
     // The agent reuses its secrets, so that they still work after the restore of a snapshot with its earlier tokens.
     const secrets = isOwn && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
-    await this.#enroll(token, this.#configured, secrets)
+    await this.#enroll(token, configuredTargets, secrets)
   }
 
-  async #enroll(
-    token: JoinString,
-    targets: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>,
-    previousSecrets?: AgentSecrets,
-  ): Promise<void> {
-    const { settings, nodeId, config, rpc, clock, random, restart } = this.#deps
+  async #enroll(token: JoinString, targets: Targets, previousSecrets?: AgentSecrets): Promise<void> {
+    const { settings, nodeId, config, configuredTargets, files, rpcServer, catalog, clock, random, restart } =
+      this.#deps
     const { dataDir } = settings
     const node = newName(settings) ?? settings.nodeName
     const { server, ca, secret } = token
@@ -179,8 +198,8 @@ export class Enroller {
         hint: 'set retry_join, or run "muster join TOKEN ADDRESS"',
       })
     const isOwnCluster = this.#hasKeyOf(token)
-    const isListening = rpc.server.ports.lan !== 0
-    const datacenter = await preflight(token, { config, node, catalog: this.#role.catalog, isOwnCluster, isListening })
+    const isListening = rpcServer.ports.lan !== 0
+    const datacenter = await preflight(token, { config, node, catalog, isOwnCluster, isListening })
     let pending = { ...pendingEnrollment(dataDir, node, ca), ...(previousSecrets && { secrets: previousSecrets }) }
     const { secrets } = pending
     const request = (): ReturnType<typeof requestEnrollment> => {
@@ -191,7 +210,7 @@ export class Enroller {
           server,
           node,
           nodeId: pending.nodeId ?? nodeId,
-          probeKey: openProbeKey(this.#deps),
+          probeKey: files.probeKey(),
           datacenter,
           secrets,
         },
@@ -205,15 +224,15 @@ export class Enroller {
       return request()
     })
     // The operator's addresses may be names that outlast the servers.
-    const servers = [...new Set([...grant.servers, ...(targets === this.#configured ? [] : targets.addresses)])]
+    const servers = [...new Set([...grant.servers, ...(targets === configuredTargets ? [] : targets.addresses)])]
     const enrollment = { ...grant, servers, node, server, secrets }
     // The cluster's settings may conflict with the files. Repeating the request afterward spends no second use.
     settingsWith(enrollment, config)
     if (pending.nodeId !== undefined && pending.nodeId !== nodeId) {
-      const identity = await replaceIdentity(dataDir, nodeId, config.persistence, pending.nodeId)
+      const identity = await files.replaceNodeId(pending.nodeId)
       this.#log.warn('this machine is a clone or was renamed; enrolled with a new node ID', { ...identity })
     }
-    removeForeignKeyring(settings, grant.key)
+    files.removeForeignKeyring(grant.key)
     const previous = readEnrollment(dataDir)?.node
     persistEnrollment(dataDir, enrollment)
     this.#hasEnrolled = true
@@ -226,13 +245,12 @@ export class Enroller {
   }
 
   #hasKeyOf({ ca }: JoinString): boolean {
-    return this.#deps.identities.agent.keyring?.keys.some(key => key.servers.publicKey === ca) === true
+    return this.#deps.identity.keyring?.keys.some(key => key.servers.publicKey === ca) === true
   }
 
   /** True only if the servers definitely do not know the agent token. */
   async #areTokensUnknown(): Promise<boolean> {
-    const { settings, tokens } = this.#deps
-    const { catalog, callers } = this.#role
+    const { settings, tokens, catalog, callers } = this.#deps
     if (settings.server && !catalog.loaded) return false
     try {
       await callers?.of(tokens.agent)
@@ -241,18 +259,11 @@ export class Enroller {
       return errorCode(error) === 'ACL_NOT_FOUND'
     }
   }
-
-  #problems(): readonly Problem[] {
-    if (this.#failure === undefined) return []
-    if (this.failure === undefined) return [renameProblem(this.#deps.settings, this.#failure)]
-    const { reason: cause, hint = joinAgainHint(this.#deps.settings), since } = this.#failure
-    return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
-  }
 }
 
 const defaultLanPort = 8301
 
-function readTokenFile(settings: RoleDeps['settings']): JoinString {
+function readTokenFile(settings: Settings): JoinString {
   const file = settings.joinTokenFile
   // Callers without a token see the error.
   const name = hasSecretShape(file) ? '<hidden>, whose name looks like a token or a key,' : file

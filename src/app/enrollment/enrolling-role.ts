@@ -1,25 +1,30 @@
-import { decorateMembership, type JoinFailure, type Membership, type ReadinessSource } from '../../cluster/index.js'
-import { MusterError } from '../../lib/errors.js'
-import type { AgentRole } from '../roles/role.js'
-import { Enroller, type EnrollerDeps } from './enroller.js'
+import { openAutoJoin } from '../cluster/auto-join.js'
+import { removeForeignKeyring } from '../cluster/keyring-file.js'
+import { replaceIdentity } from '../cluster/new-node-id.js'
+import { openProbeKey } from '../cluster/probe-key.js'
+import type { StartConfig } from '../lifecycle/read-config.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
+import { Enroller } from './enroller.js'
+import { withEnrollmentFailure, withoutCluster } from './not-enrolled.js'
 
 export interface EnrollingRole extends AgentRole {
   readonly enroll: Enroller['enroll']
 }
 
-const waiting: JoinFailure = { reason: 'it is contacting the servers', hint: undefined }
+interface EnrollmentOptions {
+  readonly config: StartConfig
+  /** Restarts the agent within the process. */
+  readonly restart: () => void
+}
 
-/**
- * Lets an agent of any role enroll. While its enrollment is pending, the agent runs its checks and reports why it
- * waits. It has no encryption key yet, so it takes no part in a cluster.
- */
-export function withEnrollment(role: AgentRole, deps: EnrollerDeps): EnrollingRole {
-  const enroller = new Enroller(deps, role)
+/** Lets an agent of any role enroll. While its enrollment is pending, it runs its checks and reports why it waits. */
+export function withEnrollment(role: AgentRole, deps: RoleDeps, options: EnrollmentOptions): EnrollingRole {
+  const enroller = openEnroller(role, deps, options)
   const isPending = deps.settings.enrollment === 'pending'
   return {
     ...role,
     ...(isPending && { membership: withoutCluster(role.membership) }),
-    readiness: readinessOf(role.readiness, () => enroller.failure ?? (isPending ? waiting : undefined)),
+    readiness: withEnrollmentFailure(role.readiness, enroller, isPending),
     enroll: enroller.enroll,
     start: async () => {
       if (!isPending) await role.start()
@@ -28,23 +33,33 @@ export function withEnrollment(role: AgentRole, deps: EnrollerDeps): EnrollingRo
   }
 }
 
-function withoutCluster(membership: Membership): Membership {
-  const nothing = (): Promise<void> => Promise.resolve()
-  const hint = 'join with a token from "muster join-token create"'
-  return decorateMembership(membership, {
-    join: () => Promise.reject(new MusterError('ENROLL_NEEDED', 'this agent has not enrolled', { status: 409, hint })),
-    leave: nothing,
-    announceRestart: nothing,
+export function openEnroller(role: AgentRole, deps: RoleDeps, { config, restart }: EnrollmentOptions): Enroller {
+  const { settings, nodeId, identities, rpc, tokens, clock, random, log, problems, closers } = deps
+  const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
+  const enroller = new Enroller({
+    settings,
+    nodeId,
+    config,
+    configuredTargets: { addresses: [...settings.cluster.startJoin, ...addresses], autoJoin },
+    files: {
+      probeKey: () => openProbeKey(deps),
+      replaceNodeId: id => replaceIdentity(settings.dataDir, nodeId, config.persistence, id),
+      removeForeignKeyring: key => {
+        removeForeignKeyring(settings, key)
+      },
+    },
+    identity: identities.agent,
+    rpcServer: rpc.server,
+    tokens,
+    catalog: role.catalog,
+    membership: role.membership,
+    callers: role.callers,
+    restart,
+    clock,
+    random,
+    log,
   })
+  problems.add(() => enroller.problems())
+  closers.add('enrollment', () => enroller.close())
+  return enroller
 }
-
-/** The readiness needs no token, which matters for an agent that cannot resolve one. */
-const readinessOf = (inner: ReadinessSource, failure: () => JoinFailure | undefined): ReadinessSource => ({
-  lostContact: () => inner.lostContact(),
-  readiness: async () => {
-    const readiness = await inner.readiness()
-    const cause = failure()
-    if (readiness.writable || cause === undefined) return readiness
-    return { ...readiness, reason: `it is not enrolled: ${cause.reason}`, hint: cause.hint ?? '' }
-  },
-})

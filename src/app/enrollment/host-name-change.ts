@@ -2,8 +2,8 @@ import type { JoinFailure } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 import { sameName } from '../../lib/text/same-name.js'
-import type { RoleDeps } from '../roles/role.js'
 import { readEnrollment, updateEnrollment } from './enrollment-file.js'
 
 /*
@@ -12,7 +12,9 @@ import { readEnrollment, updateEnrollment } from './enrollment-file.js'
  * previous enrollment if the servers report that the original machine is running.
  */
 
-interface RenameDeps extends Pick<RoleDeps, 'settings' | 'log'> {
+interface RenameDeps {
+  readonly settings: Settings
+  readonly log: Logger
   /** Restarts the agent within the process. */
   readonly restart: () => void
 }

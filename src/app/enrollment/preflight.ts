@@ -8,15 +8,13 @@ import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import type { JoinString } from '../../model/acl/join-string.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
-import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
 import { unavailablePort } from '../cluster/unavailable-port.js'
+import type { AgentConfig } from '../init/agent-config.js'
 import { initFileIn } from '../init/init-file.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
-import { readHistory } from '../lifecycle/role-file.js'
 import { assertNoDataLoss } from '../roles/single-server-data.js'
 
 export interface PreflightDeps {
-  readonly config: Pick<StartConfig, 'settings' | 'initial' | 'preview'>
+  readonly config: AgentConfig
   readonly catalog: Catalog
   /** The name to enroll under. */
   readonly node: string
@@ -42,7 +40,7 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
   if (settings.dataDir === '') throw unfit('this agent runs with -dev', 'start it with a -data-dir instead')
   if (!isOwnCluster) assertNotInitialized(config, catalog)
   const isServerAgain = token.server && isOwnCluster
-  if (readHistory(settings.dataDir).etcd && !isServerAgain)
+  if (config.readHistory(settings.dataDir).etcd && !isServerAgain)
     throw unfit('this agent has the data of a server in a cluster', 'stop it, and empty its data directory')
   if (settings.engine === 'lmdb')
     assertNoDataLoss(catalog, settings.nodeName, token.server ? config.preview().declared : undefined)
@@ -53,7 +51,7 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
       `the join token is for ${roleOf(token)} in an existing cluster, but the configuration of this agent contradicts that`,
       'remove "server", "bootstrap" and "bootstrap_expect" from its files and flags, or use another token',
     )
-  assertNoOtherCredentials(token, next, enrollment)
+  assertNoOtherCredentials(token, next, enrollment, config)
   assertRoleSupported(next)
   if (next.engine === 'etcd') await etcdVersion(next.etcd.program)
   const port = await unavailablePort(settings, next, isListening)
@@ -62,7 +60,7 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
 }
 
 /** Names the way back for a machine on which `muster init` was run in place of `muster join`. */
-function assertNotInitialized({ settings, initial }: PreflightDeps['config'], { members }: Catalog): void {
+function assertNotInitialized({ settings, initial }: AgentConfig, { members }: Catalog): void {
   const file = initFileIn(initial.load)
   if (file === undefined || !settings.acl.enabled) return
   const others = members.all().filter(({ state }) => state !== 'left').length - 1
@@ -75,7 +73,7 @@ function assertNotInitialized({ settings, initial }: PreflightDeps['config'], { 
 const roleOf = ({ server }: Pick<JoinString, 'server'>): string => (server ? 'a server' : 'a client agent')
 
 /** @throws MusterError ENROLL_UNFIT if the agent would not start with this enrollment */
-export function settingsWith(enrollment: AgentEnrollment, config: Pick<StartConfig, 'preview'>): Settings {
+export function settingsWith(enrollment: AgentEnrollment, config: Pick<AgentConfig, 'preview'>): Settings {
   const { settings, diagnostics } = config.preview({ enrollment })
   if (settings !== undefined) return settings
   const { message = '', hint = 'run "muster validate"' } = diagnostics.find(one => one.severity === 'error') ?? {}
@@ -83,11 +81,16 @@ export function settingsWith(enrollment: AgentEnrollment, config: Pick<StartConf
 }
 
 /** Rejects an agent that has another key or other tokens, which would override those of the enrollment. */
-function assertNoOtherCredentials(token: JoinString, next: Settings, { key, secrets }: AgentEnrollment): void {
+function assertNoOtherCredentials(
+  token: JoinString,
+  next: Settings,
+  { key, secrets }: AgentEnrollment,
+  config: AgentConfig,
+): void {
   const { encrypt } = next.encryption
   if (encrypt !== key && (encrypt === '' || readEncryptionKey(encrypt).servers.publicKey !== token.ca))
     throw unfit('"encrypt" is not the key that the join token is for', 'remove that setting from this agent')
-  if (next.acl.tokens.agent !== secrets.agent || hasPersistedAgentToken(next.dataDir))
+  if (next.acl.tokens.agent !== secrets.agent || config.hasPersistedAgentToken(next.dataDir))
     throw unfit(
       'this agent has tokens already',
       'to replace them, first back up any acl.tokens.initial_management, which may be your only copy of the management token; then remove acl.tokens from its files and acl-tokens.json from its data directory, and restart it',

@@ -1,12 +1,21 @@
-import { startEnrollmentReaper } from '../../acl/store/index.js'
 import type { Catalog } from '../../catalog/index.js'
-import { enrollmentHandler, lanAddress, type LeaderTask, type Membership } from '../../cluster/index.js'
+import { enrollmentHandler, lanAddress, type Membership } from '../../cluster/index.js'
+import type { RpcServer } from '../../cluster/rpc/index.js'
 import { isBefore04 } from '../../compat/before-0-4.js'
-import { isSecondary } from '../../config/index.js'
-import type { JoinTokenIssuer } from '../../http/index.js'
+import { isSecondary, type Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import type { EncryptionKey } from '../../lib/tls/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { AgentIdentity, EncryptionKey } from '../../lib/tls/index.js'
+import type { JoinTokenIssuer } from '../../model/acl/enrollment.js'
+
+interface ServerEnrollmentDeps {
+  readonly settings: Settings
+  readonly identity: Pick<AgentIdentity, 'keyring' | 'verifyIncoming' | 'verifyOutgoing'>
+  readonly rpcServer: Pick<RpcServer, 'handleEnrollments'>
+  readonly clock: Clock
+  readonly log: Logger
+}
 
 /** A join token names this many servers at most, so that it stays short enough to paste. */
 const maxAddresses = 5
@@ -15,12 +24,16 @@ const unavailable = (reason: string, hint: string): MusterError =>
   new MusterError('JOIN_TOKENS_UNAVAILABLE', `join tokens need ${reason}`, { status: 409, hint })
 
 /** Lets machines enroll at this server, and returns what the API needs to create join tokens. */
-export function serveEnrollments(deps: RoleDeps, catalog: Catalog, membership: Membership): JoinTokenIssuer {
-  const { settings, rpc, clock, log } = deps
+export function serveEnrollments(
+  deps: ServerEnrollmentDeps,
+  catalog: Catalog,
+  membership: Membership,
+): JoinTokenIssuer {
+  const { settings, identity, rpcServer, clock, log } = deps
   const { datacenter, primaryDatacenter, domain } = settings
   const { defaultPolicy, downPolicy, enableKeyListPolicy, enableTokenReplication } = settings.acl
   const servers = () => catalog.members.servers().flatMap(({ info, state }) => (state === 'alive' ? info : []))
-  rpc.server.handleEnrollments(
+  rpcServer.handleEnrollments(
     enrollmentHandler({
       catalog,
       settings: {
@@ -39,7 +52,7 @@ export function serveEnrollments(deps: RoleDeps, catalog: Catalog, membership: M
     }),
   )
   return {
-    ca: () => deps.identities.agent.keyring?.keys[0].servers.publicKey,
+    ca: () => identity.keyring?.keys[0].servers.publicKey,
     prepare: () => {
       const ca = enrollmentKey(deps).servers.publicKey
       const older = servers().find(({ build }) => isBefore04(build))
@@ -51,8 +64,8 @@ export function serveEnrollments(deps: RoleDeps, catalog: Catalog, membership: M
 }
 
 /** @throws MusterError JOIN_TOKENS_UNAVAILABLE if an enrolled machine would not be protected, or could not work */
-function enrollmentKey({ settings, identities }: RoleDeps): EncryptionKey {
-  const { keyring, verifyIncoming, verifyOutgoing } = identities.agent
+function enrollmentKey({ settings, identity }: ServerEnrollmentDeps): EncryptionKey {
+  const { keyring, verifyIncoming, verifyOutgoing } = identity
   const setUp = 'on a single server, "muster init" enables both; for a running cluster, see docs/security.md'
   if (!settings.acl.enabled) throw unavailable('ACLs and encryption, but ACLs are disabled', setUp)
   if (keyring?.keys[0].servers.issuer === undefined)
@@ -63,15 +76,3 @@ function enrollmentKey({ settings, identities }: RoleDeps): EncryptionKey {
     throw unavailable('local tokens in a secondary datacenter', 'set acl.enable_token_replication on its servers')
   return keyring.keys[0]
 }
-
-export const enrollmentReaperTask =
-  ({ settings, clock, log }: RoleDeps, catalog: Catalog): LeaderTask =>
-  () =>
-    startEnrollmentReaper({
-      catalog,
-      datacenter: settings.datacenter,
-      isSecondary: isSecondary(settings),
-      reconnectTimeout: settings.cluster.reconnectTimeout,
-      clock,
-      log: log.child('acl'),
-    })

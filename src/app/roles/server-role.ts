@@ -24,7 +24,8 @@ import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
 import { startPublishingInitialToken } from '../acl/initial-token.js'
-import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enrollment.js'
+import { enrollmentReaperTask } from './enrollment-reaper-task.js'
+import { serveEnrollments } from '../enrollment/server-enrollment.js'
 import { MirrorTask } from '../../migration/index.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
@@ -213,7 +214,11 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     reportDeployment: started => {
       for (const revision of started) changeLog.record(revisionChange(settings.nodeName, revision), {})
     },
-    joinTokens: serveEnrollments(deps, catalog, membership),
+    joinTokens: serveEnrollments(
+      { settings, identity: deps.identities.agent, rpcServer: rpc.server, clock, log },
+      catalog,
+      membership,
+    ),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: isSingleServer,
     isSingleServer,

@@ -33,3 +33,10 @@ export interface AgentEnrollment extends EnrollmentGrant {
   /** The servers have found the machine that this enrollment was copied from. */
   readonly isCopy?: boolean | undefined
 }
+
+/** What a server contributes to a join token. `ca` is the public key of the servers' current CA. */
+export interface JoinTokenIssuer {
+  ca(): string | undefined
+  /** @throws MusterError JOIN_TOKENS_UNAVAILABLE */
+  prepare(): { readonly ca: string; readonly addresses: readonly string[] }
+}

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { Enroller, type EnrollerDeps } from '../../../src/app/enrollment/enroller.js'
+import { openEnroller } from '../../../src/app/enrollment/enrolling-role.js'
 import { readEnrollment } from '../../../src/app/enrollment/enrollment-file.js'
 import { readEnrollmentRequest, type EnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
 import type { Settings } from '../../../src/config/index.js'
@@ -65,7 +65,6 @@ async function open(
   const joinTokenFile = path.join(dataDir, 'join.token')
   const deps = {
     settings: { ...config.settings, joinTokenFile, cluster: { ...cluster, retryJoin: [] }, ...settings },
-    config,
     nodeId,
     identities: { agent: { keyring: { keys: [readEncryptionKey(ownKey)] } } },
     tokens: secrets,
@@ -75,7 +74,6 @@ async function open(
     clock: systemClock,
     random: () => 0.5,
     log: new RecordingLog(),
-    restart: () => undefined,
   }
   let isCached = leader !== ''
   const refresh = async () => (isCached = false)
@@ -83,7 +81,7 @@ async function open(
     if (tokenError !== undefined && !isCached) throw new MusterError(tokenError, '')
   }
   const role = { catalog: { loaded }, membership: { leader: () => leader }, callers: { of, refresh } }
-  const enroller = new Enroller(deps as unknown as EnrollerDeps, role as never)
+  const enroller = openEnroller(role as never, deps as never, { config, restart: () => undefined })
   return {
     enroller,
     requests,

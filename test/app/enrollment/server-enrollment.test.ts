@@ -18,8 +18,8 @@ async function prepare(t: Test, { acl = {}, identity = {}, primaryDatacenter = '
   await catalog.execute(memberAlive({ info: serverInfo('s1', 'a', { build }), tags: {} }))
   const deps = {
     settings: settingsWith({ primaryDatacenter, acl: { ...settingsWith().acl, enabled: true, ...acl } }),
-    identities: { agent: { keyring, verifyIncoming: true, verifyOutgoing: true, ...identity } },
-    rpc: fakeRpcServer(),
+    identity: { keyring, verifyIncoming: true, verifyOutgoing: true, ...identity },
+    rpcServer: fakeRpcServer().server,
     clock: new FakeClock(),
     log: new RecordingLog(),
   } as unknown as Parameters<typeof serveEnrollments>[0]
