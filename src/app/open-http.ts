@@ -1,6 +1,6 @@
 import { lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../http/index.js'
-import type { EnrollingRole } from './enrollment/enrolling-role.js'
+import type { EnrollingRole } from './roles/enrolling-role.js'
 import type { RoleDeps } from './roles/role.js'
 import { openWebUi } from './web-ui-files.js'
 

@@ -2,7 +2,7 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { initFileIn } from '../init/init-file.js'
+import { initFileIn } from '../../setup/index.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { persistBoundName, readBoundName } from './bound-name.js'
 

@@ -17,7 +17,7 @@ import {
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform } from '../../lib/platform/index.js'
 import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
-import type { AgentConfig } from '../init/agent-config.js'
+import type { AgentConfig } from '../../setup/index.js'
 import { openDataDir } from './data-dir.js'
 import { previousDataDirs, recordDataDir, usedDataDirs } from './previous-data-dir.js'
 import { readHistory } from './role-file.js'

@@ -12,7 +12,7 @@ import type { AgentHistory, Settings } from '../../config/index.js'
 import { readBoundName } from '../acl/bound-name.js'
 import { hasPersistedAgentToken, persistedAgentToken } from '../acl/persisted-tokens.js'
 import { readAddressChoice } from '../cluster/address-file.js'
-import { readEnrollment } from '../enrollment/enrollment-file.js'
+import { readEnrollment } from '../../setup/index.js'
 import { storeFolder } from './data-dir.js'
 
 /** Written once the agent has an explicit role, from its settings or from a join. */

@@ -12,7 +12,7 @@ import { serverRole } from './server-role.js'
 import { singleServerBackend } from './single-server.js'
 import { unassignedRoleMembership } from './unassigned-role-membership.js'
 
-export { ClusterInit } from '../init/cluster-init.js'
+export { ClusterInit } from '../../setup/index.js'
 export { openSingleServerStore } from './single-server.js'
 
 interface RoleChanges extends RevertDeps {

@@ -10,7 +10,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { openLmdbStore, type Snapshot, type Store } from '../../store/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { moveMarker } from '../lifecycle/role-file.js'
-import { initialValuesOf } from './single-server-data.js'
+import { initialValuesOf } from '../../setup/index.js'
 
 interface PreviousStoreDeps {
   readonly settings: Settings

@@ -19,7 +19,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { persistClientRole } from '../lifecycle/role-file.js'
 import type { RoleDeps } from './role.js'
-import { assertNoDataLoss } from './single-server-data.js'
+import { assertNoDataLoss } from '../../setup/index.js'
 import { selfServer } from '../cluster/self-info.js'
 
 interface UnassignedRoleDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'random' | 'log'> {

@@ -6,7 +6,7 @@ import {
   persistEnrollment,
   persistPending,
   readEnrollment,
-} from '../../../src/app/enrollment/enrollment-file.js'
+} from '../../../src/setup/enrollment/enrollment-file.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { testKeys } from '../../support/identity.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'

@@ -1,4 +1,4 @@
-import type { AgentHistory, ConfigFormat, ConfigLoad, Settings } from '../../config/index.js'
+import type { AgentHistory, ConfigFormat, ConfigLoad, Settings } from '../config/index.js'
 
 /** The configuration with which the agent has started, and what it would find at its next start. */
 export interface AgentConfig {

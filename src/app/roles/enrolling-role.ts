@@ -3,9 +3,8 @@ import { removeForeignKeyring } from '../cluster/keyring-file.js'
 import { replaceIdentity } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
-import { Enroller } from './enroller.js'
-import { withEnrollmentFailure, withoutCluster } from './not-enrolled.js'
+import type { AgentRole, RoleDeps } from './role.js'
+import { Enroller, withEnrollmentFailure, withoutCluster } from '../../setup/index.js'
 
 export interface EnrollingRole extends AgentRole {
   readonly enroll: Enroller['enroll']

@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { openEnroller } from '../../../src/app/enrollment/enrolling-role.js'
-import { readEnrollment } from '../../../src/app/enrollment/enrollment-file.js'
+import { openEnroller } from '../../../src/app/roles/enrolling-role.js'
+import { readEnrollment } from '../../../src/setup/enrollment/enrollment-file.js'
 import { readEnrollmentRequest, type EnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
 import type { Settings } from '../../../src/config/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
@@ -14,7 +14,7 @@ import { testIdentity, testKeys } from '../../support/identity.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
-import { startConfig } from '../start-config.js'
+import { startConfig } from '../../app/start-config.js'
 
 const key = readEncryptionKey(testKeys.one)
 const { nodeId, secrets } = newMachine('web')

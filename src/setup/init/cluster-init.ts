@@ -9,8 +9,8 @@ import { assertWritable } from '../../lib/fs/folder.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { AgentIdentity } from '../../lib/tls/index.js'
 import { initFileName, initProof, type InitPlan } from '../../model/cluster-init.js'
-import { unavailablePort } from '../cluster/unavailable-port.js'
-import type { AgentConfig } from './agent-config.js'
+import { unavailablePort } from '../unavailable-port.js'
+import type { AgentConfig } from '../agent-config.js'
 import {
   assertHasBind,
   assertIsUnsecuredAndAlone,
@@ -20,7 +20,7 @@ import {
   cannotInit,
   validSettings,
 } from './checks.js'
-import { initFileIn, missingInitFile } from './init-file.js'
+import { initFileIn, missingInitFile } from '../init-file.js'
 import { addressWarnings, etcdWarnings, gitWarnings, tokenWarnings } from './warnings.js'
 
 interface ClusterInitDeps {

@@ -8,7 +8,7 @@ import {
   assertNoPendingRestart,
   assertStillDenies,
   validSettings,
-} from '../../../src/app/init/checks.js'
+} from '../../../src/setup/init/checks.js'
 import { loadOnce } from '../../../src/config/index.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net'
-import { machineInterfaces, type Settings } from '../../config/index.js'
-import { hostPort } from '../../lib/net/host-port.js'
-import { isWildcard } from '../../lib/net/listen.js'
-import { isListenable } from '../../store/etcd/supervisor/index.js'
+import { machineInterfaces, type Settings } from '../config/index.js'
+import { hostPort } from '../lib/net/host-port.js'
+import { isWildcard } from '../lib/net/listen.js'
+import { isListenable } from '../store/etcd/supervisor/index.js'
 
 /**
  * Returns a cluster port on which the agent could not listen after a restart with the `next` settings. An agent with a

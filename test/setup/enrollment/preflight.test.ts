@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { preflight } from '../../../src/app/enrollment/preflight.js'
+import { preflight } from '../../../src/setup/enrollment/preflight.js'
 import { createQuery, kvPut, putDeclaredKey, register, type CatalogCommand } from '../../../src/catalog/index.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { readEncryptionKey } from '../../../src/lib/tls/encryption-key.js'
@@ -10,7 +10,7 @@ import { testKeys } from '../../support/identity.js'
 import { needs } from '../../support/needs.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
-import { etcdData, startConfig } from '../start-config.js'
+import { etcdData, startConfig } from '../../app/start-config.js'
 
 interface Machine {
   readonly written?: object

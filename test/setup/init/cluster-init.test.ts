@@ -1,11 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { ClusterInit } from '../../../src/app/init/cluster-init.js'
+import { ClusterInit } from '../../../src/setup/init/cluster-init.js'
 import { initFileName } from '../../../src/model/cluster-init.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { startConfig } from '../start-config.js'
+import { startConfig } from '../../app/start-config.js'
 
 function open(t: Test, written: object, more: object = {}) {
   const config = startConfig(t, { ...written, ports: { serf_lan: 0, serf_wan: -1 } })

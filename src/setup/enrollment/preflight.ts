@@ -8,10 +8,10 @@ import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import type { JoinString } from '../../model/acl/join-string.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
-import { unavailablePort } from '../cluster/unavailable-port.js'
-import type { AgentConfig } from '../init/agent-config.js'
-import { initFileIn } from '../init/init-file.js'
-import { assertNoDataLoss } from '../roles/single-server-data.js'
+import { unavailablePort } from '../unavailable-port.js'
+import type { AgentConfig } from '../agent-config.js'
+import { initFileIn } from '../init-file.js'
+import { assertNoDataLoss } from '../single-server-data.js'
 
 export interface PreflightDeps {
   readonly config: AgentConfig

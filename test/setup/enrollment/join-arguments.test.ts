@@ -1,5 +1,5 @@
 import t from 'tap'
-import { assertAddresses } from '../../../src/app/enrollment/join-arguments.js'
+import { assertAddresses } from '../../../src/setup/enrollment/join-arguments.js'
 import { testKeys } from '../../support/identity.js'
 
 const token = 'c0ffee00-0000-4000-8000-000000000001'

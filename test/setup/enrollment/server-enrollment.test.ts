@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { serveEnrollments } from '../../../src/app/enrollment/server-enrollment.js'
+import { serveEnrollments } from '../../../src/setup/enrollment/server-enrollment.js'
 import { memberAlive } from '../../../src/catalog/index.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { openCatalog } from '../../catalog/samples.js'

@@ -1,8 +1,8 @@
 import path from 'node:path'
-import { countWrittenData, type Catalog } from '../../catalog/index.js'
-import { MusterError } from '../../lib/errors.js'
-import type { Declared } from '../../config/index.js'
-import { readSmallFileBytes } from '../../lib/fs/small-files.js'
+import { countWrittenData, type Catalog } from '../catalog/index.js'
+import { MusterError } from '../lib/errors.js'
+import type { Declared } from '../config/index.js'
+import { readSmallFileBytes } from '../lib/fs/small-files.js'
 
 /**
  * @param declared the files of an agent that remains a server. A client agent cannot declare data, and would lose it.

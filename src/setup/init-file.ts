@@ -1,6 +1,6 @@
 import path from 'node:path'
-import type { ConfigLoad, Diagnostic } from '../../config/index.js'
-import { initFileName } from '../../model/cluster-init.js'
+import type { ConfigLoad, Diagnostic } from '../config/index.js'
+import { initFileName } from '../model/cluster-init.js'
 
 /** The warning that the file of `muster init` is missing, and that its settings are retained. */
 export const missingInitFile = ({ diagnostics }: Pick<ConfigLoad, 'diagnostics'>): Diagnostic | undefined =>
