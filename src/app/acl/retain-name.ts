@@ -1,17 +1,34 @@
+import type { Catalog } from '../../catalog/index.js'
+import type { Membership, RpcTokenResolver } from '../../cluster/index.js'
+import type { ConfigLoad, Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { errorMessage } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { initFileIn } from '../../setup/index.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
+import type { AgentTokens } from './agent-tokens.js'
 import { persistBoundName, readBoundName } from './bound-name.js'
 
-interface RetainNameDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'tokens' | 'load' | 'clock' | 'log'> {
+interface RetainNameDeps {
+  readonly settings: Settings
+  readonly nodeId: string
+  readonly tokens: AgentTokens
+  /** The config files at the start. */
+  readonly load: Pick<ConfigLoad, 'files' | 'diagnostics'>
+  readonly clock: Clock
+  readonly log: Logger
   /** Restarts the agent within the process. */
   readonly restart: () => void
 }
 
-type Role = Pick<AgentRole, 'callers' | 'catalog' | 'membership'>
+interface Role {
+  readonly catalog: Catalog
+  readonly membership: Membership
+  /** Absent if ACLs are disabled. */
+  readonly callers?: RpcTokenResolver
+}
 
 const checkIntervalMs = 1000
 /** The delay after a token could not be resolved grows up to this. */

@@ -1,7 +1,7 @@
 import { AutoJoin, isLookup } from '../../auto-join/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
-type AutoJoinDeps = Pick<RoleDeps, 'settings' | 'secrets' | 'clock' | 'random' | 'log' | 'closers'>
+type AutoJoinDeps = Pick<ClusterDeps, 'settings' | 'secrets' | 'clock' | 'random' | 'log' | 'closers'>
 
 /** Splits `retry_join` or `retry_join_wan` into plain addresses and an `AutoJoin` for its lookups, if any. */
 export function openAutoJoin(

@@ -1,11 +1,11 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
 import { createCoordinates, datacenterSize, type Coordinates, type Membership } from '../../cluster/index.js'
 import type { RpcClient } from '../../cluster/rpc/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
 /** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
 export function openCoordinates(
-  { settings, nodeId, rpc, clock, random, log, closers }: RoleDeps,
+  { settings, nodeId, rpc, clock, random, log, closers }: ClusterDeps,
   membership: Membership,
   send: (update: CoordinateUpdate) => Promise<void>,
   client: Pick<RpcClient, 'call'> = rpc.agentRpc,

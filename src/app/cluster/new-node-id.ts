@@ -3,10 +3,10 @@ import path from 'node:path'
 import { replaceNodeId, type Persistence } from '../../agent/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 import { probeKeyFile } from './probe-key.js'
 
-export interface NewNodeIdDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'clock' | 'log'> {
+export interface NewNodeIdDeps extends Pick<ClusterDeps, 'settings' | 'nodeId' | 'clock' | 'log'> {
   readonly persistence: Pick<Persistence, 'moveInheritedTo'>
   /** Restarts the agent within the process. */
   readonly restart: () => void

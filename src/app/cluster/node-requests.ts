@@ -5,7 +5,7 @@ import {
   type NodeAgent,
   type NodeAgentDeps,
 } from '../../cluster/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
 interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
   readonly membership: Membership
@@ -14,7 +14,7 @@ interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
 
 /** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one gets. */
 export function openNodeRequests(
-  { settings, nodeId, rpc, machine: { servicesOf }, clock }: RoleDeps,
+  { settings, nodeId, rpc, machine: { servicesOf }, clock }: ClusterDeps,
   { membership, probeKey, decide }: NodeRequestDeps,
 ): { readonly owner: (node: string) => NodeAgent | undefined; readonly decisions: DecisionVerifier } {
   const aclsEnabled = settings.acl.enabled

@@ -5,11 +5,11 @@ import { machineInterfaces, type NamedAddress } from '../../config/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
 import { platform } from '../../lib/platform/index.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
 interface MachineDeps
-  extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'clock' | 'log'> {
+  extends Pick<ClusterDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'clock' | 'log'> {
   /** Returns undefined until the agent exists, as does `membership`. */
   readonly agent: () => AgentApi | undefined
   readonly membership: () => Membership | undefined

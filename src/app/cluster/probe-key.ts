@@ -4,7 +4,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
 export const probeKeyFile = (dataDir: string): string => path.join(dataDir, 'probe-key')
 
@@ -12,7 +12,7 @@ export const probeKeyFile = (dataDir: string): string => path.join(dataDir, 'pro
  * Returns the secret with which this agent responds to probes. It is persisted, because an agent that restarts during a
  * partition cannot give the servers a new one.
  */
-export function openProbeKey({ settings: { dataDir }, log }: Pick<RoleDeps, 'settings' | 'log'>): string {
+export function openProbeKey({ settings: { dataDir }, log }: Pick<ClusterDeps, 'settings' | 'log'>): string {
   const created = randomBytes(32).toString('base64url')
   if (dataDir === '') return created
   const file = probeKeyFile(dataDir)

@@ -11,7 +11,7 @@ import {
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { DnsViews } from '../../dns/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
 /** Live views of other datacenters for DNS, limited to the names that were queried. */
 export interface RemoteViews extends DnsViews {
@@ -20,7 +20,7 @@ export interface RemoteViews extends DnsViews {
 }
 
 type Ready = Views['ready']
-type RemoteViewsDeps = Pick<RoleDeps, 'rpc' | 'views' | 'clock' | 'log' | 'closers'>
+type RemoteViewsDeps = Pick<ClusterDeps, 'rpc' | 'views' | 'clock' | 'log' | 'closers'>
 /** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
 interface DatacenterViews {
   readonly catalog: Catalog

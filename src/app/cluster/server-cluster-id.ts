@@ -8,13 +8,13 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { isUuid } from '../../lib/text/uuid.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 
 const checkIntervalMs = 1000
 
-type ServerClusterIdDeps = Pick<RoleDeps, 'clock' | 'log' | 'closers'> & {
-  readonly rpc: Pick<RoleDeps['rpc'], 'guard'>
-  readonly settings: Pick<RoleDeps['settings'], 'dataDir' | 'dev' | 'hasNoRole'>
+type ServerClusterIdDeps = Pick<ClusterDeps, 'clock' | 'log' | 'closers'> & {
+  readonly rpc: Pick<ClusterDeps['rpc'], 'guard'>
+  readonly settings: Pick<ClusterDeps['settings'], 'dataDir' | 'dev' | 'hasNoRole'>
 }
 
 /**

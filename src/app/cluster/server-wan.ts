@@ -9,12 +9,12 @@ import {
   type Wan,
   type WanServerStore,
 } from '../../cluster/index.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { ClusterDeps } from './deps.js'
 import { openAutoJoin } from './auto-join.js'
 import { selfServer } from './self-info.js'
 
 /** Opens a server's connection to the other datacenters. */
-export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => ClusterMembership): Wan {
+export function openWan(deps: ClusterDeps, catalog: Catalog, membership: () => ClusterMembership): Wan {
   const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const { cluster } = settings
   const { addresses, autoJoin } = openAutoJoin(deps, 'wan')

@@ -8,59 +8,38 @@ import type {
   ClusterChange,
   EventFeed,
   KeyringOperator,
-  Machine,
   Membership,
   RpcTokenResolver,
   ServerCoordinates,
   ReadinessSource,
 } from '../../cluster/index.js'
 import type { MusterError } from '../../lib/errors.js'
-import type { Clock } from '../../lib/async/clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { ChangeLogs, FleetSource, Forwarding } from '../../http/index.js'
-import type { Logger, Metrics } from '../../lib/telemetry/index.js'
-import type { SecretMask } from '../../lib/text/secret-values.js'
+import type { Metrics } from '../../lib/telemetry/index.js'
 import type { JoinTokenIssuer } from '../../model/acl/enrollment.js'
-import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { TokenLookup } from '../acl/token-audit.js'
-import type { AgentRpc } from '../cluster/agent-rpc.js'
-import type { Closers } from '../lifecycle/closers.js'
+import type { ClusterDeps } from '../cluster/deps.js'
 import type { Identities } from '../cluster/identity.js'
 import type { Declarations } from '../../declared/index.js'
 import type { DirectoryRevision } from '../../fleet/index.js'
 import type { ExternalChecks } from '../../external-nodes/index.js'
-import type { ProblemList } from '../problems/problem-list.js'
-import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { PreviousStore } from './previous-store.js'
 import type { SnapshotSchedule } from '../../backup/index.js'
 
-export interface RoleDeps {
-  readonly settings: Settings
-  readonly nodeId: string
-  readonly machine: Machine
+export interface RoleDeps extends ClusterDeps {
   /** Undefined on a single server, and on an agent that never was one. */
   readonly previousStore: PreviousStore | undefined
-  readonly rpc: AgentRpc
   readonly identities: Identities
-  readonly clock: Clock
-  /** In [0, 1). */
-  readonly random: () => number
-  readonly tokens: AgentTokens
-  /** Masks the secrets that were substituted for references in the config files. */
-  readonly secrets: SecretMask
   readonly checkTls: CheckTls
   /** For HTTP checks. */
   readonly proxies: WebProxies | undefined
-  readonly views: RateLimitedViews
   /** The config files at the start. */
   readonly load: Pick<ConfigLoad, 'declared' | 'files' | 'diagnostics' | 'settingOrigin'>
   /** ACL denials from all interfaces. */
   readonly denials: DenialTracker
-  readonly log: Logger
   readonly metrics: Metrics
-  readonly problems: ProblemList
-  readonly closers: Closers
   /** Called when servers appear or recover, so that this node's entries are synced again. */
   readonly serversChanged: () => void
   /** Exits the agent with a fatal error. */
