@@ -4,7 +4,7 @@
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { startDaemon, type Daemon } from '../../src/app/daemon.js'
-import { readStartConfig } from '../../src/app/lifecycle/read-config.js'
+import { readStartConfig } from '../../src/app/startup/read-config.js'
 import { MoveFailures } from '../../src/app/roles/move-failures.js'
 import { agentFlags } from '../../src/config/index.js'
 import { lookup } from '../../src/dns/index.js'

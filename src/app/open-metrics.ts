@@ -11,7 +11,7 @@ import {
   type Metrics,
   type StatsdTarget,
 } from '../lib/telemetry/index.js'
-import type { Closers } from './lifecycle/closers.js'
+import type { Closers } from './startup/closers.js'
 
 interface MetricsDeps {
   readonly clock: Clock

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { readAddressChoice } from '../../src/app/cluster/address-file.js'
+import { readAddressChoice } from '../../src/app/startup/address-file.js'
 import { AddressWatch } from '../../src/app/cluster/address-watch.js'
 import { merge } from '../../src/config/combine/merge.js'
 import type { AddressChoice } from '../../src/config/index.js'

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { readStartConfig, type StartConfig } from '../../src/app/lifecycle/read-config.js'
+import { readStartConfig, type StartConfig } from '../../src/app/startup/read-config.js'
 import { agentFlags } from '../../src/config/index.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { writeFiles, type Files } from '../declared/datacenter.js'

@@ -1,7 +1,7 @@
 import { sameData } from '../../lib/data/plain-data.js'
 import { settingKey, type AgentToken, type Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { PersistedTokens } from './persisted-tokens.js'
+import { PersistedTokens } from '../startup/persisted-tokens.js'
 
 /** The agent's own ACL tokens. A token set through the API overrides the configured one; '' means no token. */
 export class AgentTokens {

@@ -6,7 +6,7 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { Closers } from '../lifecycle/closers.js'
+import type { Closers } from '../startup/closers.js'
 
 interface InitialTokenDeps {
   readonly settings: Settings

@@ -9,7 +9,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { initFileIn } from '../../setup/index.js'
 import type { AgentTokens } from './agent-tokens.js'
-import { persistBoundName, readBoundName } from './bound-name.js'
+import { persistBoundName, readBoundName } from '../startup/bound-name.js'
 
 interface RetainNameDeps {
   readonly settings: Settings

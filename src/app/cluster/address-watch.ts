@@ -5,7 +5,7 @@ import { sameData } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { persistAddressChoice, readAddressChoice, unknownAddress } from './address-file.js'
+import { persistAddressChoice, readAddressChoice, unknownAddress } from '../startup/address-file.js'
 import { lostAddressMs } from '../../cluster/timings.js'
 
 type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'addresses' | 'dataDir'> & {

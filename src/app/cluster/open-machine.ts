@@ -4,7 +4,7 @@ import type { Machine, Membership } from '../../cluster/index.js'
 import { machineInterfaces, type NamedAddress } from '../../config/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
 import { platform } from '../../lib/platform/index.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
+import type { StartConfig } from '../startup/read-config.js'
 import type { ClusterDeps } from './deps.js'
 import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 

@@ -2,7 +2,7 @@ import { statfsSync } from 'node:fs'
 import path from 'node:path'
 import { diskMargin, nearlyFullBytes, type DiskUsage } from '../../lib/fs/disk-margin.js'
 import type { Problem } from '../../lib/problem.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
+import { storeFolder } from '../startup/data-dir.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** etcd exits when it cannot preallocate the next segment of its log. */

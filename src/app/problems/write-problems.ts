@@ -11,7 +11,7 @@ import type { Problem } from '../../lib/problem.js'
 import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { count } from '../../lib/text/count.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
+import { storeFolder } from '../startup/data-dir.js'
 
 const retryIntervalMs = 5000
 /** A writer that retries does so within 10 s. A failure that has not recurred for this long has no such writer. */

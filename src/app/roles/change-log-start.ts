@@ -5,7 +5,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
+import { storeFolder } from '../startup/data-dir.js'
 import type { RoleDeps } from './role.js'
 
 const singleServer = 'single-server'

@@ -16,7 +16,7 @@ import {
   waitingOverLimit,
 } from '../../cluster/index.js'
 import { FairLimiter } from '../../lib/async/fair-limiter.js'
-import { savedJoinAddresses } from '../lifecycle/role-file.js'
+import { savedJoinAddresses } from '../startup/role-file.js'
 import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'

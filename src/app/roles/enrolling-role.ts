@@ -2,7 +2,7 @@ import { openAutoJoin } from '../cluster/auto-join.js'
 import { removeForeignKeyring } from '../cluster/keyring-file.js'
 import { replaceIdentity } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
+import type { StartConfig } from '../startup/read-config.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { Enroller, withEnrollmentFailure, withoutCluster } from '../../setup/index.js'
 

@@ -8,8 +8,8 @@ import { errorMessage } from '../../lib/errors.js'
 import { moveAsideSync, removeFileSync } from '../../lib/fs/durable-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { openLmdbStore, type Snapshot, type Store } from '../../store/index.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
-import { moveMarker } from '../lifecycle/role-file.js'
+import { storeFolder } from '../startup/data-dir.js'
+import { moveMarker } from '../startup/role-file.js'
 import { initialValuesOf } from '../../setup/index.js'
 
 interface PreviousStoreDeps {

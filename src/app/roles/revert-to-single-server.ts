@@ -5,9 +5,9 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { removeFileSync } from '../../lib/fs/durable-files.js'
 import type { LogHub } from '../../lib/telemetry/index.js'
 import { discardEtcdData, hasEtcdData } from '../../store/etcd/supervisor/index.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
-import type { StartConfig } from '../lifecycle/read-config.js'
-import { moveMarker } from '../lifecycle/role-file.js'
+import { storeFolder } from '../startup/data-dir.js'
+import type { StartConfig } from '../startup/read-config.js'
+import { moveMarker } from '../startup/role-file.js'
 import type { MoveFailures } from './move-failures.js'
 
 export interface RevertDeps {

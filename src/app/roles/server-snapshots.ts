@@ -7,7 +7,7 @@ import { isSecondary } from '../../config/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import type { ServerClusterId } from '../cluster/server-cluster-id.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
+import { storeFolder } from '../startup/data-dir.js'
 import type { RoleDeps } from './role.js'
 
 export function openSnapshots(

@@ -17,7 +17,7 @@ import {
 import type { Timer } from '../../lib/async/clock.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { persistClientRole } from '../lifecycle/role-file.js'
+import { persistClientRole } from '../startup/role-file.js'
 import type { RoleDeps } from './role.js'
 import { assertNoDataLoss } from '../../setup/index.js'
 import { selfServer } from '../cluster/self-info.js'

@@ -1,10 +1,10 @@
 // Without a data directory, its paths would be relative to the working directory.
 import fs from 'node:fs'
 import t from 'tap'
-import { PersistedTokens } from '../../../src/app/acl/persisted-tokens.js'
+import { PersistedTokens } from '../../../src/app/startup/persisted-tokens.js'
 import { openClusterKey } from '../../../src/app/cluster/agent-rpc.js'
 import { openKeyring } from '../../../src/app/cluster/keyring-file.js'
-import { persistRole } from '../../../src/app/lifecycle/role-file.js'
+import { persistRole } from '../../../src/app/startup/role-file.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { testKeys } from '../../support/identity.js'
 import { RecordingLog } from '../../support/recording-log.js'

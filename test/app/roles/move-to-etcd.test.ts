@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { moveMarker } from '../../../src/app/lifecycle/role-file.js'
+import { moveMarker } from '../../../src/app/startup/role-file.js'
 import { acceptSecondServer } from '../../../src/app/roles/move-to-etcd.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'

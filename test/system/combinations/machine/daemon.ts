@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream'
 import { startDaemon } from '../../../../src/app/daemon.js'
-import { readStartConfig } from '../../../../src/app/lifecycle/read-config.js'
+import { readStartConfig } from '../../../../src/app/startup/read-config.js'
 import { MoveFailures } from '../../../../src/app/roles/move-failures.js'
 import { agentFlags } from '../../../../src/config/index.js'
 import type { Clock } from '../../../../src/lib/async/clock.js'

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { PersistedTokens } from '../../../src/app/acl/persisted-tokens.js'
+import { PersistedTokens } from '../../../src/app/startup/persisted-tokens.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 

@@ -16,7 +16,7 @@ import {
 } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform } from '../../lib/platform/index.js'
-import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
+import { hasPersistedAgentToken } from './persisted-tokens.js'
 import type { AgentConfig } from '../../setup/index.js'
 import { openDataDir } from './data-dir.js'
 import { previousDataDirs, recordDataDir, usedDataDirs } from './previous-data-dir.js'
