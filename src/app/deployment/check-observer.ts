@@ -7,8 +7,8 @@ import {
   type CheckListing,
   type Observation,
 } from '../../model/observed-check.js'
-import type { DeclaredTemplates } from '../declared-templates.js'
-import type { DeclaredWatches } from '../declared-watches.js'
+import type { DeclaredTemplates } from '../consumers/declared-templates.js'
+import type { DeclaredWatches } from '../consumers/declared-watches.js'
 import type { ExternalChecks } from '../../external-nodes/index.js'
 
 export interface CheckObserverDeps {

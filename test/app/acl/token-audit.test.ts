@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { TokenAudit } from '../../../src/app/acl/token-audit.js'
 import type { TokenOwner, TokenUse } from '../../../src/app/acl/token-uses.js'
-import { unknownTokenProblems } from '../../../src/app/problems/unknown-token-problems.js'
+import { unknownTokenProblems } from '../../../src/app/acl/unknown-token-problems.js'
 import type { Problem } from '../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
 import { callerAllowed } from '../../support/caller.js'

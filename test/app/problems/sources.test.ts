@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import t from 'tap'
 import { unrestrictedCaller as caller } from '../../../src/policy/index.js'
 import { EtcdFailures } from '../../../src/app/problems/etcd-failures.js'
-import { moveProblems, unusedCatalogProblems } from '../../../src/app/problems/move-problems.js'
+import { moveProblems, unusedCatalogProblems } from '../../../src/app/roles/move-problems.js'
 import {
   etcdProcessProblems,
   overloadProblems,

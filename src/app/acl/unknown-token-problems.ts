@@ -2,9 +2,9 @@ import { earlierToken } from '../../fleet/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import { allowsReads } from '../../model/acl/read-permissions.js'
-import type { TokenAudit } from '../acl/token-audit.js'
-import type { AuditedToken, TokenOwner } from '../acl/token-uses.js'
-import type { FurtherProblemSource } from './problem-list.js'
+import type { TokenAudit } from './token-audit.js'
+import type { AuditedToken, TokenOwner } from './token-uses.js'
+import type { FurtherProblemSource } from '../problems/problem-list.js'
 
 /** One token may be in thousands of services. */
 const maxListed = 50

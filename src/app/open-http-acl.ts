@@ -1,8 +1,8 @@
-import { collectDenials } from '../../cluster/index.js'
-import type { HttpServerOptions } from '../../http/index.js'
-import { providerFetch, Logins } from '../../acl/auth/index.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
-import { LocalCredentialFile } from './local-credential-file.js'
+import { collectDenials } from '../cluster/index.js'
+import type { HttpServerOptions } from '../http/index.js'
+import { providerFetch, Logins } from '../acl/auth/index.js'
+import type { AgentRole, RoleDeps } from './roles/role.js'
+import { LocalCredentialFile } from './acl/local-credential-file.js'
 
 /** Returns the HTTP server's ACL options; empty if ACLs are disabled. */
 export function openHttpAcl(

@@ -1,7 +1,7 @@
 import { revealTo } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
-import type { DeclaredTemplates } from '../declared-templates.js'
-import type { ProblemSource } from './problem-list.js'
+import type { DeclaredTemplates } from './declared-templates.js'
+import type { ProblemSource } from '../problems/problem-list.js'
 
 /** Templates that fail, wait for a missing key, or list unhealthy instances. */
 export const templateProblems =

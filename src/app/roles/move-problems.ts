@@ -1,6 +1,6 @@
-import type { MoveFailures } from '../roles/move-failures.js'
-import type { PreviousStore } from '../roles/previous-store.js'
-import type { ProblemSource } from './problem-list.js'
+import type { MoveFailures } from './move-failures.js'
+import type { PreviousStore } from './previous-store.js'
+import type { ProblemSource } from '../problems/problem-list.js'
 
 /** The data from the agent's time as a single server, if the cluster does not have it. */
 export const unusedCatalogProblems =

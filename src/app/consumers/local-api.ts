@@ -1,5 +1,5 @@
-import type { HttpServer } from '../http/index.js'
-import type { AgentTokens } from './acl/agent-tokens.js'
+import type { HttpServer } from '../../http/index.js'
+import type { AgentTokens } from '../acl/agent-tokens.js'
 
 type LocalApi = Pick<HttpServer, 'get' | 'put'>
 

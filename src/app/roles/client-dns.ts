@@ -13,8 +13,8 @@ import { DnsPermissions } from '../../dns/index.js'
 import type { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { recordDnsDenial } from '../acl/acl-denials.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
-import { clientRemoteViews } from './remote-views.js'
+import type { AgentRole, RoleDeps } from './role.js'
+import { clientRemoteViews } from '../cluster/remote-views.js'
 
 interface ClientDnsDeps {
   readonly pool: ServerPool

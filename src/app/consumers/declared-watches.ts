@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto'
-import type { Agent } from '../agent/index.js'
-import { watchPlan, Watches, type WatchSource, type WatchState } from '../consumers/watch/index.js'
-import type { Clock } from '../lib/async/clock.js'
-import { errorMessage } from '../lib/errors.js'
-import type { Problem } from '../lib/problem.js'
-import type { Logger } from '../lib/telemetry/index.js'
-import { watchGroup, type ObservedCheck } from '../model/observed-check.js'
+import type { Agent } from '../../agent/index.js'
+import { watchPlan, Watches, type WatchSource, type WatchState } from '../../consumers/watch/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { errorMessage } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { watchGroup, type ObservedCheck } from '../../model/observed-check.js'
 
 interface DeclaredWatchesDeps {
   readonly agent: Agent

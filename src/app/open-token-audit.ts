@@ -1,8 +1,8 @@
-import type { Agent } from '../../agent/index.js'
-import { unknownTokenProblems } from '../problems/unknown-token-problems.js'
-import type { AgentRole, RoleDeps } from '../roles/role.js'
-import { TokenAudit } from './token-audit.js'
-import { tokenUses } from './token-uses.js'
+import type { Agent } from '../agent/index.js'
+import { unknownTokenProblems } from './acl/unknown-token-problems.js'
+import type { AgentRole, RoleDeps } from './roles/role.js'
+import { TokenAudit } from './acl/token-audit.js'
+import { tokenUses } from './acl/token-uses.js'
 
 /** Returns undefined if ACLs are disabled. */
 export function openTokenAudit(
