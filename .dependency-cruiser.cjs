@@ -88,6 +88,17 @@ const friends = { 'catalog': ['acl/store', 'acl/replication'], 'acl/store': ['ac
 
 /** The same within a module: a subfolder may import those listed for it. '.' stands for the module's own files. */
 const subfolders = {
+  app: {
+    'lifecycle': ['.', 'roles', 'startup'],
+    '.': ['deployment', 'roles', 'consumers', 'cluster', 'acl', 'problems', 'startup'],
+    'deployment': ['roles', 'consumers', 'acl', 'problems'],
+    'roles': ['cluster', 'acl', 'problems', 'startup'],
+    'consumers': ['acl', 'problems'],
+    'cluster': ['acl', 'problems', 'startup'],
+    'acl': ['problems', 'startup'],
+    'problems': ['startup'],
+    'startup': [],
+  },
   cluster: {
     '.': [],
     'coordinates': ['.'],
