@@ -25,9 +25,9 @@ export class Tombstones {
   }
 
   add(key: string, at: Revision): void {
-    this.#deletions.delete(key)
     // The floor already covers it, as it does for most keys of a large tree.
     if (at <= this.#floor) return
+    this.#deletions.delete(key)
     this.#deletions.set(key, at)
     if (this.#deletions.size > this.#limit) this.#dropOlderHalf()
   }
