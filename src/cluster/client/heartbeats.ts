@@ -33,32 +33,59 @@ export interface HeartbeatSenderOptions {
   readonly onFailure: (failingMs: number, error: unknown) => void
 }
 
+interface HeartbeatFailure {
+  readonly reason: string
+  readonly hint: string | undefined
+  readonly isDenied: boolean
+  readonly isNameTaken: boolean
+}
+
+/** The outcome of the last heartbeat. */
+type Contact =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'connected' }
+  | {
+      readonly kind: 'failing'
+      readonly count: number
+      readonly failure: HeartbeatFailure
+      /** The last of these failures that was a rejection for a node ID that another agent has. */
+      readonly conflict: MusterError | undefined
+    }
+
+/** What triggers the next heartbeat. Times are monotonic. */
+type Trigger =
+  /** The outcome of the heartbeat that is queued or in flight will set a timer. */
+  | { readonly kind: 'outcome' }
+  | { readonly kind: 'timer'; readonly dueAt: number; readonly timer: Timer }
+  /** The selector's backoff, which ends early when a server becomes current. */
+  | { readonly kind: 'backoff'; readonly canceled: LightSignal }
+  | { readonly kind: 'stopped' }
+
 /**
  * Sends a client agent's periodic heartbeats to a server, which renew the lease that makes it count as alive. The first
  * one also makes this agent a member and registers its node in the catalog.
+ *
+ * If the server stops responding, the heartbeat times out, and the pool repeats it on the servers that are responsive.
+ * If no server accepts it, the contact becomes `failing`: the sender logs a warning, calls `onFailure` and backs off.
+ * It retries until a heartbeat succeeds or it is stopped.
  */
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions
-  /** The wait for the next heartbeat. */
-  #timer: Timer | undefined
-  #consecutiveFailures = 0
-  #failingSince = 0
-  #lastFailure: HeartbeatSender['failure']
-  #conflict: MusterError | undefined
-  #responseCount = 0
-  #lastResponseAt: number | undefined
   readonly #failureLog: DeduplicatingLog
-  #membersRevision = 0
-  #stopped = false
   readonly #abort = new AbortController()
+  #contact: Contact = { kind: 'none' }
+  #trigger: Trigger = { kind: 'outcome' }
+  /** Sends the heartbeats one at a time. The first heartbeat bypasses it, so that it cannot delay a join. */
+  #queue: Promise<void> = Promise.resolve()
+  /** Whether a heartbeat is due and waits for the previous one. No second heartbeat is queued behind it. */
   #isQueued = false
+  /** When the last heartbeat was sent that was not a retry. An outage counts from that time. */
+  #firstAttemptAt = 0
+  #lastResponse: { readonly at: number; readonly membersRevision: number } | undefined
   /** Whether the report has changed since the last heartbeat was sent. */
   #hasNewReport = false
   #newRevisions: readonly object[] = []
-  /** Times are monotonic. */
   #earliestReportAt = 0
-  #dueAt = Infinity
-  #pendingBeat: Promise<void> = Promise.resolve()
 
   constructor(options: HeartbeatSenderOptions) {
     this.#options = options
@@ -67,29 +94,22 @@ export class HeartbeatSender {
 
   /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
   get lastResponseAt(): number | undefined {
-    return this.#lastResponseAt
+    return this.#lastResponse?.at
   }
 
   /** Why the last heartbeat failed; undefined if it did not. */
-  get failure():
-    | {
-        readonly reason: string
-        readonly hint: string | undefined
-        readonly isDenied: boolean
-        readonly isNameTaken: boolean
-      }
-    | undefined {
-    return this.#consecutiveFailures === 0 ? undefined : this.#lastFailure
+  get failure(): HeartbeatFailure | undefined {
+    return this.#contact.kind === 'failing' ? this.#contact.failure : undefined
   }
 
   /** The last rejection for a node ID that another agent has, until a heartbeat succeeds. */
   get conflict(): MusterError | undefined {
-    return this.#conflict
+    return this.#contact.kind === 'failing' ? this.#contact.conflict : undefined
   }
 
   /** Whether the last heartbeat succeeded. */
   get connected(): boolean {
-    return this.#responseCount > 0 && this.#consecutiveFailures === 0
+    return this.#contact.kind === 'connected'
   }
 
   /**
@@ -97,14 +117,13 @@ export class HeartbeatSender {
    * @throws MusterError a server's rejection of this agent (its name belongs to another)
    */
   async start(): Promise<void> {
-    const failed = await this.#beat()
+    const failed = await this.#send()
     if (failed instanceof MusterError && isPermanentRejection(failed)) throw failed
   }
 
   /** Skips the retry delay. Call it after learning of a server. */
   sendSoon(): void {
-    if (this.connected || this.#stopped) return
-    this.#schedule(0)
+    if (!this.connected) this.#schedule(0)
   }
 
   /**
@@ -125,8 +144,8 @@ export class HeartbeatSender {
     const { clock, pool } = this.#options
     const now = clock.monotonic()
     const at = Math.max(now, this.#earliestReportAt)
-    // While a heartbeat is in flight, its due time has passed, and its response schedules the next one.
-    if (this.connected && !pool.expectsDelay && at < this.#dueAt) this.#schedule(at - now)
+    const isSooner = this.#trigger.kind === 'timer' && at < this.#trigger.dueAt
+    if (this.connected && !pool.expectsDelay && isSooner) this.#schedule(at - now)
   }
 
   /**
@@ -134,108 +153,130 @@ export class HeartbeatSender {
    * when it has succeeded or failed.
    */
   async sendNow(): Promise<void> {
-    if (this.connected || this.#stopped) return
-    this.#timer?.cancel()
-    await (this.#pendingBeat = this.#pendingBeat.then(async () => {
-      if (!this.connected && !this.#stopped) await this.#beat()
-    }))
+    if (this.connected || this.#isStopped) return
+    this.#replaceTrigger({ kind: 'outcome' })
+    this.#queue = this.#queue.then(async () => {
+      if (!this.connected && !this.#isStopped) await this.#send()
+    })
+    await this.#queue
   }
 
-  /** Stops heartbeats. Waits briefly for the one in flight, and then cancels it. */
+  /** Stops heartbeats. Waits briefly for the queue, and then cancels the heartbeat in flight. */
   async stop(): Promise<void> {
-    this.#stopped = true
-    this.#timer?.cancel()
-    await waitAtMost(this.#options.clock, shortestTimings.heartbeatTimeoutMs, this.#pendingBeat)
+    this.#replaceTrigger({ kind: 'stopped' })
+    await waitAtMost(this.#options.clock, shortestTimings.heartbeatTimeoutMs, this.#queue)
     this.#abort.abort()
-    await this.#pendingBeat
+    await this.#queue
   }
 
   /** Stops heartbeats, and cancels the one in flight without waiting for it. */
   cancel(): void {
-    this.#stopped = true
+    this.#replaceTrigger({ kind: 'stopped' })
     this.#abort.abort()
   }
 
+  get #isStopped(): boolean {
+    return this.#trigger.kind === 'stopped'
+  }
+
   /** Sends one heartbeat and schedules the next. Resolves to the error, or to undefined on success. */
-  async #beat(): Promise<unknown> {
-    const { pool, message, onResponse, clock, random } = this.#options
-    if (this.#consecutiveFailures === 0) this.#failingSince = clock.monotonic()
-    let failure: unknown
+  async #send(): Promise<unknown> {
+    const { pool, message, clock } = this.#options
+    const newRevisions = this.#newRevisions
+    if (this.#contact.kind !== 'failing') this.#firstAttemptAt = clock.monotonic()
+    this.#hasNewReport = false
     try {
-      const newRevisions = this.#newRevisions
-      this.#hasNewReport = false
       const beat = {
         ...message(),
         ...(newRevisions.length > 0 && { newRevisions }),
-        ...(isCloneError(this.#conflict) && { isClone: true }),
+        ...(isCloneError(this.conflict) && { isClone: true }),
       }
-      const response = await heartbeat(pool, beat, this.#membersRevision, this.#abort.signal)
-      const reconnected = this.#consecutiveFailures > 0 || this.#responseCount === 0
-      this.#consecutiveFailures = 0
-      this.#conflict = undefined
-      this.#responseCount++
-      this.#lastResponseAt = clock.now()
-      this.#failureLog.reset()
-      this.#membersRevision = response.membersRevision
-      pool.replace(response.servers, response.ttl)
-      if (!this.#stopped) onResponse(response, reconnected)
-      // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
-      this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
+      const response = await heartbeat(pool, beat, this.#lastResponse?.membersRevision, this.#abort.signal)
+      this.#onAccepted(response)
       this.#onReported(newRevisions, response.every)
+      return undefined
     } catch (error) {
-      failure = error
-      if (!this.#abort.signal.aborted) this.#handleFailure(error)
+      if (!this.#abort.signal.aborted) this.#onFailed(error)
+      return error
     }
-    return failure
+  }
+
+  #onAccepted(response: HeartbeatResponse): void {
+    const { pool, onResponse, clock, random } = this.#options
+    const reconnected = !this.connected
+    this.#contact = { kind: 'connected' }
+    this.#lastResponse = { at: clock.now(), membersRevision: response.membersRevision }
+    this.#failureLog.reset()
+    pool.replace(response.servers, response.ttl)
+    if (!this.#isStopped) onResponse(response, reconnected)
+    // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
+    this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
   }
 
   #onReported(revisions: readonly object[], intervalMs: number): void {
-    this.#newRevisions = this.#newRevisions.filter(one => !revisions.includes(one))
+    this.#newRevisions = this.#newRevisions.filter(revision => !revisions.includes(revision))
     this.#earliestReportAt = this.#options.clock.monotonic() + intervalMs * reportShare
     if (this.#hasNewReport) this.reportSoon()
   }
 
-  #handleFailure(error: unknown): void {
-    const { pool, onFailure, clock } = this.#options
-    this.#consecutiveFailures++
-    if (isIdConflict(error)) this.#conflict = error
-    const text = errorMessage(error)
-    const { status, hint: errorHint } = error instanceof MusterError ? error : {}
-    const isDenied = status === 403
-    // The hint of an ACL denial names the rule that the agent token lacks.
-    const hint = isDenied ? [errorHint, tokensHint].filter(Boolean).join('; ') : errorHint
-    this.#lastFailure = { reason: text, hint, isDenied, isNameTaken: errorCode(error) === 'CLUSTER_NAME_TAKEN' }
-    this.#failureLog.log('warn', 'no server accepted the heartbeat of this agent', text, {
-      error: text,
+  #onFailed(error: unknown): void {
+    const { onFailure, clock } = this.#options
+    const failure = describeFailure(error)
+    const count = this.#contact.kind === 'failing' ? this.#contact.count + 1 : 1
+    const conflict = isIdConflict(error) ? error : this.conflict
+    this.#contact = { kind: 'failing', count, failure, conflict }
+    const { reason, hint } = failure
+    this.#failureLog.log('warn', 'no server accepted the heartbeat of this agent', reason, {
+      error: reason,
       ...(hint !== undefined && { hint }),
     })
-    if (this.#stopped) return
-    onFailure(clock.monotonic() - this.#failingSince, error)
+    if (this.#isStopped) return
+    onFailure(clock.monotonic() - this.#firstAttemptAt, error)
+    this.#backOff(count + 1)
+  }
+
+  #backOff(step: number): void {
+    if (this.#isStopped) return
     const canceled = new LightSignal()
-    this.#timer?.cancel()
-    this.#timer = {
-      cancel: () => {
-        canceled.abort()
-      },
-    }
-    void pool.selector.backOff(this.#consecutiveFailures + 1, canceled, { isUrgent: true }).then(() => {
+    this.#replaceTrigger({ kind: 'backoff', canceled })
+    void this.#options.pool.selector.backOff(step, canceled, { isUrgent: true }).then(() => {
       if (!canceled.aborted) this.#schedule(0)
     })
   }
 
   #schedule(ms: number): void {
-    this.#timer?.cancel()
-    if (this.#stopped) return
-    this.#dueAt = this.#options.clock.monotonic() + ms
-    this.#timer = this.#options.clock.after(ms, () => {
-      if (this.#isQueued) return
-      this.#isQueued = true
-      this.#pendingBeat = this.#pendingBeat.then(async () => {
-        this.#isQueued = false
-        if (!this.#stopped) await this.#beat()
-      })
+    const { clock } = this.#options
+    if (this.#isStopped) return
+    const timer = clock.after(ms, () => {
+      this.#trigger = { kind: 'outcome' }
+      this.#enqueue()
+    })
+    this.#replaceTrigger({ kind: 'timer', dueAt: clock.monotonic() + ms, timer })
+  }
+
+  #enqueue(): void {
+    if (this.#isQueued) return
+    this.#isQueued = true
+    this.#queue = this.#queue.then(async () => {
+      this.#isQueued = false
+      if (!this.#isStopped) await this.#send()
     })
   }
+
+  #replaceTrigger(trigger: Trigger): void {
+    const previous = this.#trigger
+    this.#trigger = trigger
+    if (previous.kind === 'timer') previous.timer.cancel()
+    if (previous.kind === 'backoff') previous.canceled.abort()
+  }
+}
+
+function describeFailure(error: unknown): HeartbeatFailure {
+  const { status, hint: errorHint } = error instanceof MusterError ? error : {}
+  const isDenied = status === 403
+  // The hint of an ACL denial names the rule that the agent token lacks.
+  const hint = isDenied ? [errorHint, tokensHint].filter(Boolean).join('; ') : errorHint
+  return { reason: errorMessage(error), hint, isDenied, isNameTaken: errorCode(error) === 'CLUSTER_NAME_TAKEN' }
 }
 
 /**
