@@ -19,12 +19,23 @@ export interface ServerSelectorDeps {
   readonly log: Logger
 }
 
+/** After all servers have closed their ports, the agent connects to as few servers as possible for a while. */
+type Restart =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'all-stopped' }
+  | { readonly kind: 'first-back'; readonly until: number }
+
 /**
  * Decides which server of a datacenter gets this agent's requests. A server is current if it responds in time and is in
- * contact with a majority. The selector checks the selected server regularly, and if the check fails, switches once
- * another server is known to be current. While no server is current, it switches only from a frozen server to a server
- * that still serves stale reads. Only these checks connect to an unreachable server, so all of the agent's loops share
- * their backoff.
+ * contact with a majority. The selector checks the selected server regularly.
+ *
+ * If that server stops responding, its check times out, and the selector checks the others. It switches to the first
+ * that is current, and interrupts the requests to the previous server so that their callers repeat them. Two signs of
+ * overload delay this: a congested server gets time to recover, and so does a server whose replacement is busy.
+ *
+ * While no server is current, the selector repeats its check with a backoff, and switches only from a frozen server to
+ * a server that still serves stale reads. Only these checks connect to an unreachable server, so all of the agent's
+ * loops share their backoff.
  */
 export class ServerSelector {
   readonly #deps: ServerSelectorDeps
@@ -35,11 +46,7 @@ export class ServerSelector {
   #busyAlternativeAt: number | undefined
   /** Since when the selected server has been slow or stale without a check of the others. */
   #recoveryWaitFrom: number | undefined
-  /**
-   * After all servers have closed their ports, the agent connects to as few servers as possible until this time. The
-   * value is Infinity until the first server is back.
-   */
-  #restartWaitUntil = -Infinity
+  #restart: Restart = { kind: 'none' }
   /** Whether a request waits because it has failed on all servers that are not marked as unreachable. */
   #isExhausted = false
   /** When the preferred server is tried again, if it is not the selected one. */
@@ -48,8 +55,10 @@ export class ServerSelector {
   #recovered = new LightSignal()
   /** Resolves after the running or next check. */
   #checked: Deferred<void> = deferred()
-  #checkedAt = -Infinity
-  #nextCheckAt = Infinity
+  /** When the running or last check started. */
+  #checkedAt: number | undefined
+  /** When the next check is due. If a check is running at that time, the next one starts after it. */
+  #nextCheckAt: number | undefined
   #timer: Timer | undefined
   #isChecking = false
   #phase: 'on demand' | 'started' | 'closed' = 'on demand'
@@ -77,6 +86,7 @@ export class ServerSelector {
     const { rpc } = this.#deps
     const isOnlySelected =
       this.#isRestarting || this.#recoveryWaitFrom !== undefined || (canWait && rpc.timings.isLargeCluster)
+    this.#selectFirstIfUnknown()
     const all = this.#all().slice(0, isOnlySelected ? 1 : undefined)
     const usable = all.filter(address => rpc.health(address).state !== 'unreachable')
     const rank = (address: string): number => {
@@ -89,7 +99,7 @@ export class ServerSelector {
 
   /** Reports that a request to a server failed, which makes the next check come sooner. */
   failed(): void {
-    if (this.#failures === 0) this.#checkBy(this.#checkedAt + fixedTimings.minBackoffMs)
+    if (this.#failures === 0) this.#checkWithin(fixedTimings.minBackoffMs)
   }
 
   /**
@@ -101,7 +111,7 @@ export class ServerSelector {
     if (this.#phase === 'closed' || ranked().every(address => tried.includes(address))) return undefined
     this.#isExhausted = true
     this.failed()
-    if (!this.#isChecking) this.#checkBy(this.#checkedAt + rpc.timings.recheckMs)
+    if (!this.#isChecking) this.#checkWithin(rpc.timings.recheckMs)
     return waitAtMost(clock, rpc.timings.slowMs, this.#checked.promise)
   }
 
@@ -145,96 +155,140 @@ export class ServerSelector {
   }
 
   get #isRestarting(): boolean {
-    return this.#deps.clock.monotonic() < this.#restartWaitUntil
+    const restart = this.#restart
+    return (
+      restart.kind === 'all-stopped' || (restart.kind === 'first-back' && this.#deps.clock.monotonic() < restart.until)
+    )
+  }
+
+  /** Nothing reports a change of the servers, so the selector notices it when it uses them. */
+  #selectFirstIfUnknown(): void {
+    const ranked = this.#deps.ranked()
+    this.#selected = ranked.find(address => address === this.#selected) ?? ranked[0]
   }
 
   /** All servers, the selected one first. */
   #all(): readonly string[] {
     const ranked = this.#deps.ranked()
-    const selected = ranked.find(address => address === this.#selected) ?? ranked[0]
-    this.#selected = selected
-    return selected === undefined || selected === ranked[0]
-      ? ranked
-      : [selected, ...ranked.filter(one => one !== selected)]
+    const selected = ranked.find(address => address === this.#selected)
+    if (selected === undefined || selected === ranked[0]) return ranked
+    return [selected, ...ranked.filter(address => address !== selected)]
   }
 
+  /** Brings the next check forward to `ms` after the start of the last one. */
+  #checkWithin(ms: number): void {
+    if (this.#checkedAt === undefined) this.checkNow()
+    else this.#checkBy(this.#checkedAt + ms)
+  }
+
+  /** Brings the next check forward to `at`. Never delays it. */
   #checkBy(at: number): void {
-    const { clock } = this.#deps
-    if (at >= this.#nextCheckAt || this.#phase === 'closed') return
+    if (this.#nextCheckAt !== undefined && this.#nextCheckAt <= at) return
     this.#nextCheckAt = at
+    if (!this.#isChecking) this.#setTimer()
+  }
+
+  #setTimer(): void {
+    const { clock } = this.#deps
     this.#timer?.cancel()
-    if (!this.#isChecking) this.#timer = clock.after(at - clock.monotonic(), () => void this.#check())
+    if (this.#nextCheckAt === undefined || this.#phase === 'closed') return
+    this.#timer = clock.after(this.#nextCheckAt - clock.monotonic(), () => void this.#check())
   }
 
   async #check(): Promise<void> {
     const { rpc, clock, random } = this.#deps
     this.#isChecking = true
-    this.#nextCheckAt = Infinity
+    this.#nextCheckAt = undefined
     this.#checkedAt = clock.monotonic()
     const hasCurrent = await this.#select()
-    if (hasCurrent && this.#failures > 0) {
-      this.#recovered.abort()
-      this.#recovered = new LightSignal()
-    }
-    if (hasCurrent) this.#restartWaitUntil = -Infinity
-    this.#failures = hasCurrent ? 0 : this.#failures + 1
+    if (hasCurrent) this.#endOutage()
+    else this.#failures++
     const delay = hasCurrent ? rpc.timings.checkMs : backoffMs(rpc.timings, this.#failures, random())
-    const at = Math.min(this.#nextCheckAt, this.#phase === 'started' ? this.#checkedAt + delay : Infinity)
-    this.#isChecking = this.#isExhausted = false
-    this.#nextCheckAt = Infinity
-    this.#checkBy(at)
+    if (this.#phase === 'started') this.#checkWithin(delay)
+    this.#isChecking = false
+    this.#isExhausted = false
+    this.#setTimer()
     this.#checked.resolve()
     this.#checked = deferred()
     if (hasCurrent) void this.#vacateOthers()
   }
 
+  #endOutage(): void {
+    if (this.#failures > 0) {
+      this.#recovered.abort()
+      this.#recovered = new LightSignal()
+    }
+    this.#restart = { kind: 'none' }
+    this.#failures = 0
+  }
+
   /** Resolves to whether the selected server is current, after replacing it if necessary. */
   async #select(): Promise<boolean> {
-    const { rpc, clock, log } = this.#deps
+    this.#selectFirstIfUnknown()
     const [selected, ...others] = this.#all()
     if (selected === undefined) return false
     const result = await checkServer(this.#deps, selected)
     if (result === 'current') {
-      this.#busyAlternativeAt = this.#recoveryWaitFrom = undefined
-      // The unreachable servers may have restarted since they were last tried.
-      const unreachable = others.filter(address => rpc.health(address).state === 'unreachable')
-      await (this.#isExhausted && !this.#isRestarting
-        ? findCurrentServer(this.#deps, unreachable)
-        : this.#returnIfDue())
+      await this.#onSelectedCurrent(others)
       return true
     }
+    const { isRedirecting, isCongested } = this.#deps.rpc.health(selected)
+    if (result !== 'unreachable') this.#onServerBack()
     // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
-    const { isRedirecting, isCongested } = rpc.health(selected)
-    if (result !== 'unreachable') this.#limitRestartWait()
     const mayRecover = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
-    if (mayRecover && clock.monotonic() - (this.#recoveryWaitFrom ??= clock.monotonic()) < rpc.timings.recoveryWaitMs)
-      return false
+    if (mayRecover) {
+      this.#recoveryWaitFrom ??= this.#deps.clock.monotonic()
+      if (this.#deps.clock.monotonic() - this.#recoveryWaitFrom < this.#deps.rpc.timings.recoveryWaitMs) return false
+    }
     this.#recoveryWaitFrom = undefined
     if (mayRecover && this.#isRestarting) return false
-    const current = await (this.#isRestarting && !isRedirecting
-      ? this.#checkFirstStarted(others)
-      : this.#checkAll(others))
+    const searchesInTurn = this.#isRestarting && !isRedirecting
+    const current = await (searchesInTurn ? this.#checkFirstStarted(others) : this.#checkAll(others))
+    const hasSwitched = this.#trySwitch(selected, current ?? this.#replacementIfFrozen(selected, others))
+    return hasSwitched && current !== undefined
+  }
+
+  async #onSelectedCurrent(others: readonly string[]): Promise<void> {
+    this.#busyAlternativeAt = undefined
+    this.#recoveryWaitFrom = undefined
+    if (!this.#isExhausted || this.#isRestarting) return this.#returnIfDue()
+    // The unreachable servers may have restarted since they were last tried.
+    const unreachable = others.filter(address => this.#deps.rpc.health(address).state === 'unreachable')
+    await findCurrentServer(this.#deps, unreachable)
+  }
+
+  /** A server without a quorum still serves stale reads, which a frozen one does not. */
+  #replacementIfFrozen(selected: string, others: readonly string[]): string | undefined {
+    const { rpc } = this.#deps
     const { state, silentMs } = rpc.health(selected)
-    // A server without a quorum still serves stale reads, which a frozen one does not.
     const isFrozen = state === 'slow' && silentMs >= rpc.timings.failoverMs
-    const other = current ?? others.find(address => isFrozen && rpc.health(address).state === 'no-quorum')
+    return isFrozen ? others.find(address => rpc.health(address).state === 'no-quorum') : undefined
+  }
+
+  /** Returns false if there is no replacement, or the switch must wait. */
+  #trySwitch(from: string, to: string | undefined): boolean {
+    const { rpc, clock, log } = this.#deps
+    const { state } = rpc.health(from)
     // If all servers are overloaded, the first to respond is no better than the others, and a move only adds work.
-    const isBusy = other !== undefined && rpc.health(other).isBusy && state !== 'unreachable'
-    this.#busyAlternativeAt = isBusy ? (this.#busyAlternativeAt ?? clock.monotonic()) : undefined
-    if (other === undefined || clock.monotonic() - (this.#busyAlternativeAt ?? -Infinity) < rpc.timings.deferMs)
-      return false
-    log.info('switching to another server', { from: selected, to: other, reason: state })
-    this.#selected = other
-    this.#returnAt = this.#busyAlternativeAt = undefined
-    this.#vacate(selected)
-    return other === current
+    if (to !== undefined && rpc.health(to).isBusy && state !== 'unreachable') {
+      this.#busyAlternativeAt ??= clock.monotonic()
+      if (clock.monotonic() - this.#busyAlternativeAt < rpc.timings.deferMs) return false
+    }
+    this.#busyAlternativeAt = undefined
+    if (to === undefined) return false
+    log.info('switching to another server', { from, to, reason: state })
+    this.#selected = to
+    this.#returnAt = undefined
+    this.#vacate(from)
+    return true
   }
 
   /** Returns a server that is current, and notices if all servers have stopped. */
   async #checkAll(others: readonly string[]): Promise<string | undefined> {
     const current = await findCurrentServer(this.#deps, others)
     const isStopped = (address: string): boolean => errorCode(this.#deps.rpc.health(address).failure) === 'ECONNREFUSED'
-    if (this.#all().every(isStopped)) this.#restartWaitUntil = Infinity
+    this.#selectFirstIfUnknown()
+    if (this.#all().every(isStopped)) this.#restart = { kind: 'all-stopped' }
     return current
   }
 
@@ -247,31 +301,37 @@ export class ServerSelector {
     for (const address of others.toSorted((a, b) => rank(a) - rank(b))) {
       const result = await checkServer(this.#deps, address)
       if (result === 'unreachable') continue
-      this.#limitRestartWait()
+      this.#onServerBack()
       return result === 'current' ? address : undefined
     }
     return undefined
   }
 
-  #limitRestartWait(): void {
-    this.#restartWaitUntil = Math.min(this.#restartWaitUntil, this.#deps.clock.monotonic() + fixedTimings.restartWaitMs)
+  #onServerBack(): void {
+    if (this.#restart.kind !== 'all-stopped') return
+    this.#restart = { kind: 'first-back', until: this.#deps.clock.monotonic() + fixedTimings.restartWaitMs }
   }
 
+  /** Returns to the preferred server some time after a switch, if that server is current and not busy. */
   async #returnIfDue(): Promise<void> {
     const { ranked, rpc, clock, random } = this.#deps
-    const [preferred = this.#selected] = ranked()
-    const { min, max } = fixedTimings.returnMs
-    if (preferred === undefined || preferred === this.#selected) this.#returnAt = undefined
-    else if (clock.monotonic() >= (this.#returnAt ??= clock.monotonic() + min + random() * (max - min))) {
+    const [preferred] = ranked()
+    if (preferred === undefined || preferred === this.#selected) {
       this.#returnAt = undefined
-      if ((await isCurrent(this.#deps, preferred)) && !rpc.health(preferred).isBusy) this.#selected = preferred
+      return
     }
+    const { min, max } = fixedTimings.returnMs
+    this.#returnAt ??= clock.monotonic() + min + random() * (max - min)
+    if (clock.monotonic() < this.#returnAt) return
+    this.#returnAt = undefined
+    if ((await isCurrent(this.#deps, preferred)) && !rpc.health(preferred).isBusy) this.#selected = preferred
   }
 
   /** Requests can be waiting on other servers too, after an error or a move. */
   async #vacateOthers(): Promise<void> {
     const { rpc } = this.#deps
     const waiting = rpc.longPollAddresses()
+    this.#selectFirstIfUnknown()
     const [, ...others] = this.#all()
     const vacateIfNeeded = async (address: string): Promise<void> => {
       const needsCheck = waiting.includes(address) && rpc.health(address).state !== 'slow'
