@@ -13,6 +13,7 @@ const lateAfter = 1.5
 const silenceLimit = { min: 2.5, max: 40 }
 
 export interface WatchedStream {
+  readonly id: string
   readonly address: string
   readonly controller: AbortController
   /** The number of status lines received. */

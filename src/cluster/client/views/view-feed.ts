@@ -1,18 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import { closingController } from '../../../lib/async/closing-controller.js'
-import { deferred, type Deferred } from '../../../lib/async/deferred.js'
-import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
-import { errorCode, errorMessage } from '../../../lib/errors.js'
+import { errorMessage } from '../../../lib/errors.js'
 import { isUnreachable } from '../../rpc/index.js'
 import { findCurrentServer } from '../../server-age.js'
 import { fixedTimings } from '../../timings.js'
+import { FeedBarriers } from './feed-barriers.js'
+import { FeedSubscriptions } from './feed-subscriptions.js'
 import { StreamWatchdog, type WatchedStream } from './stream-watchdog.js'
 import {
-  encodeViewStreamRequest,
   readStatus,
   readUpdate,
-  viewKey,
   viewMethods,
   type StreamStatus,
   type ViewSubscriptionRequest,
@@ -24,9 +22,6 @@ import { LightSignal } from '../../../lib/async/light-signal.js'
 /*
  * The receiving end of the view stream.
  */
-
-/** How long a barrier may take, in ms. Shorter than resolver timeouts. */
-const barrierTimeoutMs = 2000
 
 /** The cache that a feed fills. */
 export interface FeedTarget {
@@ -40,45 +35,49 @@ export interface FeedTarget {
 }
 
 interface FeedStream extends WatchedStream {
-  readonly id: string
   /** Whether the cache has ignored an update. The stream is then reopened once its server is current again. */
   hasIgnoredData: boolean
   /** Whether a search for a server with current data is running. */
   isSearching: boolean
   /** When the stream may next move to the selected server, in monotonic ms. */
   returnAt: number
-  /** The barriers that await confirmation, by sequence number. */
-  readonly barriers: Map<number, Deferred<boolean>>
 }
 
 /**
- * Streams views from one server at a time, and tracks the age of the data. The selector moves the stream off a server
- * that fails. A stream that is merely late stays open.
+ * A planned move to the selected server. Readers do not notice it: it has no backoff, and new barriers wait for it. It
+ * is `leaving` until the previous stream has closed, and `arriving` until the new stream has all views or none opens.
+ */
+type Move = 'none' | 'leaving' | 'arriving'
+
+/**
+ * Streams views from one server at a time, and tracks the age of the data. `#run` repeats these steps for as long as
+ * there are views: try the servers in turn until a stream opens, receive until it closes, and back off.
+ *
+ * If the server stops responding, the stream stays open at first. The watchdog makes the selector check the server, and
+ * once the stream is overdue, `age` grows and `onDisconnected` is called. When the selector switches to another server,
+ * it interrupts the stream. The feed then backs off, and opens a new stream that requests all views again. The cache
+ * retains its data throughout.
  */
 export class ViewFeed {
   readonly #options: ViewsOptions
   readonly #target: FeedTarget
   readonly #watchdog: StreamWatchdog
+  readonly #subscriptions: FeedSubscriptions
+  readonly #barriers: FeedBarriers
   readonly #closing = closingController()
-  readonly #pendingAdds = new Map<string, ViewSubscriptionRequest>()
-  #pendingRemovals: ViewSubscriptionRequest[] = []
+  #isRunning = false
   #stream: FeedStream | undefined
-  /** When the data was last known to be current, in monotonic ms. */
+  /** When the data was last known to be current, in monotonic ms. -Infinity makes its age infinite. */
   #currentAt = -Infinity
-  /** The server to try first, and the one to try last. */
+  /** The server to try first. */
   #preferred: string | undefined
+  /** The server to try last. */
   #avoided: string | undefined
-  /** Set during a planned move to another server, and resolved once the new stream has all views or none opens. */
-  #move: Deferred<void> | undefined
-  #running = false
-  #flushing = false
+  #move: Move = 'none'
+  /** The backoffs since a stream last delivered all views. */
   #failures = 0
-  #triedAt = -Infinity
-  /** Aborted to end the retry delay early. */
-  #wake = new LightSignal()
-  #lastBarrierId = 0
-  #lastBarrier: Promise<boolean> = Promise.resolve(true)
-  #nextBarrier: Promise<boolean> | undefined
+  /** Set while the feed backs off. */
+  #backoff: { readonly since: number; readonly ended: LightSignal } | undefined
 
   constructor(options: ViewsOptions, target: FeedTarget) {
     this.#options = options
@@ -86,6 +85,8 @@ export class ViewFeed {
     this.#watchdog = new StreamWatchdog(options, () => {
       target.onDisconnected()
     })
+    this.#subscriptions = new FeedSubscriptions(options, () => this.#stream)
+    this.#barriers = new FeedBarriers(options, () => this.#stream)
   }
 
   /** Milliseconds since the data was last known to be current; Infinity if it never was. */
@@ -102,22 +103,22 @@ export class ViewFeed {
 
   /** Subscribes to a view, and opens a stream if there is none. */
   add(request: ViewSubscriptionRequest): void {
-    this.#pendingAdds.set(viewKey(request), request)
-    this.#runOrFlush()
+    this.#subscriptions.add(request)
+    if (this.#isRunning) void this.#subscriptions.send()
+    else void this.#run()
   }
 
   /** Unsubscribes from a view. */
   remove(request: ViewSubscriptionRequest): void {
-    this.#pendingAdds.delete(viewKey(request))
-    if (this.#stream === undefined) return
-    this.#pendingRemovals.push({ ...request, index: 0, token: '' })
-    this.#runOrFlush()
+    this.#subscriptions.remove(request)
+    if (this.#stream !== undefined) void this.#subscriptions.send()
   }
 
   /** Ends the retry delay for a waiting query, unless no server is current. */
   retryNow(): void {
     const { servers, clock } = this.#options
-    if (servers.hasCurrent && clock.monotonic() - this.#triedAt >= fixedTimings.minBackoffMs) this.#wake.abort()
+    if (this.#backoff === undefined || !servers.hasCurrent) return
+    if (clock.monotonic() - this.#backoff.since >= fixedTimings.minBackoffMs) this.#backoff.ended.abort()
   }
 
   /** Closes the stream. If there are views, a new one requests them again with the current tokens and rate limit. */
@@ -130,47 +131,50 @@ export class ViewFeed {
    * not confirm that in time. Callers that arrive during one such request share the next.
    */
   barrier(): Promise<boolean> {
-    this.#nextBarrier ??= this.#lastBarrier.then(() => {
-      this.#nextBarrier = undefined
-      return (this.#lastBarrier = this.#requestBarrier())
-    })
-    return this.#nextBarrier
+    return this.#barriers.request()
   }
 
   close(): void {
     this.#closing.abort()
-    this.#wake.abort()
+    this.#backoff?.ended.abort()
     this.reopen()
   }
 
-  #runOrFlush(): void {
-    if (!this.#running) void this.#run()
-    else void this.#flush()
-  }
-
   async #run(): Promise<void> {
-    const { servers, clock } = this.#options
-    const { signal } = this.#closing
-    this.#running = true
-    while (!signal.aborted && !this.#target.isEmpty()) {
-      const rank = (address: string): number => (address === this.#preferred ? -1 : Number(address === this.#avoided))
-      const previousMove = this.#move
-      if (servers.addresses().length === 0 && !servers.isDown) await servers.recheck()
-      const canWait = this.#preferred === undefined && this.#avoided === undefined && this.#options.mayDefer === true
-      for (const address of servers.addresses(canWait).toSorted((a, b) => rank(a) - rank(b))) {
-        if (this.#closing.signal.aborted) break
-        if (servers.addresses().includes(address) && (await this.#runStream(address))) break
+    this.#isRunning = true
+    while (!this.#closing.signal.aborted && !this.#target.isEmpty()) {
+      await this.#streamFromAnyServer()
+      if (this.#move === 'leaving') {
+        this.#move = 'arriving'
+        continue
       }
-      if (this.#move !== undefined && this.#move !== previousMove) continue
       this.#endMove()
-      this.#triedAt = clock.monotonic()
       this.#target.onDisconnected()
-      this.#wake = new LightSignal()
-      if (!this.#closing.signal.aborted) await servers.backOff(this.#failures++, this.#wake)
+      await this.#backOff()
     }
     this.#endMove()
     if (this.#target.isEmpty()) this.#currentAt = -Infinity
-    this.#running = false
+    this.#isRunning = false
+  }
+
+  /** Resolves when a stream has opened and closed again, or no server is left to try. */
+  async #streamFromAnyServer(): Promise<void> {
+    const { servers, mayDefer = false } = this.#options
+    if (servers.addresses().length === 0 && !servers.isDown) await servers.recheck()
+    const canWait = mayDefer && this.#preferred === undefined && this.#avoided === undefined
+    const rank = (address: string): number => (address === this.#preferred ? -1 : Number(address === this.#avoided))
+    for (const address of servers.addresses(canWait).toSorted((a, b) => rank(a) - rank(b))) {
+      if (this.#closing.signal.aborted) return
+      if (servers.addresses().includes(address) && (await this.#runStream(address))) return
+    }
+  }
+
+  async #backOff(): Promise<void> {
+    const { servers, clock } = this.#options
+    if (this.#closing.signal.aborted) return
+    this.#backoff = { since: clock.monotonic(), ended: new LightSignal() }
+    await servers.backOff(this.#failures++, this.#backoff.ended)
+    this.#backoff = undefined
   }
 
   /** Runs one stream until it closes. Resolves to whether it ever opened. */
@@ -188,14 +192,11 @@ export class ViewFeed {
       isSearching: false,
       returnAt: clock.monotonic() + fixedTimings.returnMs.min,
       isOverdue: false,
-      barriers: new Map(),
     }
     this.#stream = stream
     this.#watchdog.watch(stream)
-    this.#pendingAdds.clear()
-    this.#pendingRemovals = []
     try {
-      const request = { ...this.#encodeRequest(stream, this.#target.requests(), []), withStatus: true }
+      const request = this.#subscriptions.restart(stream, this.#target.requests())
       const receive = (line: unknown): void => {
         this.#receive(stream, line)
       }
@@ -214,7 +215,7 @@ export class ViewFeed {
     // ends.
     if (this.age === 0 && stream.status.next === Infinity) this.#currentAt = clock.monotonic()
     this.#watchdog.stop()
-    for (const barrier of stream.barriers.values()) barrier.resolve(false)
+    this.#barriers.failPending()
     this.#stream = undefined
     return stream.statusCount > 0
   }
@@ -247,13 +248,13 @@ export class ViewFeed {
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
-    if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
+    if (status.barrier !== undefined) this.#barriers.confirm(status.barrier)
     // After the first status, the stream is open. After the second, all views have arrived.
     if (isFirst) {
       this.#watchdog.watch(stream)
       this.#preferred = undefined
       if (this.#avoided === stream.address) this.#avoided = undefined
-      void this.#flush()
+      void this.#subscriptions.send()
     } else if (stream.statusCount === 2) this.#endMove()
     else if (status.age >= fixedTimings.staleAfterMs) void this.#leaveStaleServer(stream)
     else if (now >= stream.returnAt) void this.#returnToSelected(stream)
@@ -269,10 +270,9 @@ export class ViewFeed {
     if (selected === stream.address) return
     stream.returnAt = clock.monotonic() + fixedTimings.returnMs.min
     if ((await this.#findCurrent(stream, [selected])) === undefined) return
-    // Readers do not notice the move. New barriers wait for it, and it starts only after the pending ones have ended.
-    const move = (this.#move ??= deferred())
-    await Promise.all([...stream.barriers.values()].map(({ promise }) => promise))
-    if (this.#stream !== stream || this.#move !== move) return
+    if (this.#move === 'none') this.#move = 'leaving'
+    await this.#barriers.hold()
+    if (this.#stream !== stream) return
     this.#preferred = selected
     stream.controller.abort()
   }
@@ -296,68 +296,7 @@ export class ViewFeed {
   }
 
   #endMove(): void {
-    this.#move?.resolve()
-    this.#move = undefined
-  }
-
-  /** Sends pending view additions and removals to the server. */
-  async #flush(): Promise<void> {
-    if (this.#flushing) return
-    this.#flushing = true
-    // Batch the requests made in the same tick.
-    await Promise.resolve()
-    for (let stream = this.#stream; stream !== undefined && this.#canFlush(stream); stream = this.#stream) {
-      const request = this.#encodeRequest(stream, [...this.#pendingAdds.values()], this.#pendingRemovals)
-      this.#pendingAdds.clear()
-      this.#pendingRemovals = []
-      try {
-        await this.#options.rpc.call(stream.address, viewMethods.update, request, {
-          signal: stream.controller.signal,
-          timeout: this.#options.rpc.timings.patienceMs,
-        })
-      } catch (error) {
-        this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
-        // The next stream requests all views anyway.
-        stream.controller.abort()
-      }
-    }
-    this.#flushing = false
-  }
-
-  #canFlush({ statusCount, controller }: FeedStream): boolean {
-    return statusCount > 0 && !controller.signal.aborted && this.#pendingAdds.size + this.#pendingRemovals.length > 0
-  }
-
-  async #requestBarrier(): Promise<boolean> {
-    const { rpc, clock, datacenter = '' } = this.#options
-    if (this.#move !== undefined) await this.#move.promise
-    const stream = this.#stream
-    if (stream === undefined || stream.status.age >= fixedTimings.staleAfterMs) return false
-    const barrier = ++this.#lastBarrierId
-    const confirmed = deferred<boolean>()
-    stream.barriers.set(barrier, confirmed)
-    const request = { stream: stream.id, datacenter, barrier }
-    rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch((error: unknown) => {
-      // An older server lacks this RPC. Its open stream then counts as the confirmation.
-      confirmed.resolve(errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
-    })
-    const isConfirmed = await waitAtMost(clock, barrierTimeoutMs, confirmed.promise)
-    stream.barriers.delete(barrier)
-    return isConfirmed === true
-  }
-
-  #encodeRequest(
-    { id }: FeedStream,
-    add: readonly ViewSubscriptionRequest[],
-    remove: readonly ViewSubscriptionRequest[],
-  ): object {
-    const { datacenter, rateLimit } = this.#options
-    return encodeViewStreamRequest({
-      stream: id,
-      add,
-      remove,
-      rateLimit: rateLimit?.(),
-      ...(datacenter !== undefined && { datacenter }),
-    })
+    this.#move = 'none'
+    this.#barriers.release()
   }
 }
