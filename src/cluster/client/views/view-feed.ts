@@ -255,6 +255,8 @@ export class ViewFeed {
       this.#preferred = undefined
       if (this.#avoided === stream.address) this.#avoided = undefined
       void this.#subscriptions.send()
+      // An older server sends no second status.
+      if (isOlderServer) this.#endMove()
     } else if (stream.statusCount === 2) this.#endMove()
     else if (status.age >= fixedTimings.staleAfterMs) void this.#leaveStaleServer(stream)
     else if (now >= stream.returnAt) void this.#returnToSelected(stream)

@@ -216,3 +216,14 @@ void t.test('if no stream opens after a move, the feed backs off and the waiting
   end()
   t.strictSame([await effects(), await held], ['disconnected, back off 0', false])
 })
+
+void t.test('a move to an older server ends with its only status, so that barriers do not hang', async t => {
+  const { feed, script, send, status, effects } = await liveFeed()
+  script.addresses = ['b', 'a']
+  await effects(30_000)
+  status(1)
+  t.equal(await effects(10), 'server/age b, open b +db')
+  void feed.barrier()
+  send({ hello: true })
+  t.equal(await effects(), 'view/barrier b 1')
+})
