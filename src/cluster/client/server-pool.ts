@@ -8,6 +8,7 @@ import { ServerSelector } from '../server-selector.js'
 import { timings, type Timings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { ClusterChange } from './cluster-change.js'
+import { moved, OpenPolls } from './open-polls.js'
 
 /** Far above any real cluster. Prevents an untrusted response from growing the pool. */
 const maxServers = 64
@@ -40,6 +41,7 @@ export class ServerPool {
   readonly selector: ServerSelector
   readonly clusterChange: ClusterChange
   readonly #options: ServerPoolOptions
+  readonly #polls = new OpenPolls()
   #clusterId: string | undefined
   /** Sorted by ID. */
   #servers: readonly ServerInfo[] = []
@@ -142,8 +144,7 @@ export class ServerPool {
    * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or the server's error
    */
   async call(method: string, body: unknown, options: RpcCallOptions = {}): Promise<unknown> {
-    const { rpc, token = () => '' } = this.#options
-    const learnsId = method === memberMethods.heartbeat && { onClusterId: this.#setClusterId }
+    const { rpc } = this.#options
     const tried: string[] = []
     let lastError: Error | undefined
     const next = (): string | undefined =>
@@ -155,7 +156,9 @@ export class ServerPool {
       const address = next()
       if (address === undefined) throw lastError ?? this.#unavailableError()
       try {
-        return await rpc.call(address, method, body, { token: token(), ...learnsId, ...options })
+        const response = await this.#callServer(address, method, body, options)
+        if (response !== moved) return response
+        tried.length = 0
       } catch (error) {
         if (!isUnreachable(error)) throw error
         this.selector.failed()
@@ -188,6 +191,26 @@ export class ServerPool {
         if (!this.#ranked.some(address => rpc.health(address).state === 'responsive')) throw error
       }
     }
+  }
+
+  /** Resolves to `moved` if the call is a poll that must be repeated on the selected server. */
+  #callServer(address: string, method: string, body: unknown, callerOptions: RpcCallOptions): Promise<unknown> {
+    const { rpc, token = () => '' } = this.#options
+    const options = { token: token(), ...callerOptions }
+    if (method === memberMethods.heartbeat) return this.#sendHeartbeat(address, body, options)
+    if (options.isContinuous !== true) return rpc.call(address, method, body, options)
+    return this.#polls.run(address, options.signal, signal => rpc.call(address, method, body, { ...options, signal }))
+  }
+
+  async #sendHeartbeat(address: string, body: unknown, options: RpcCallOptions): Promise<unknown> {
+    const { rpc } = this.#options
+    const response = await rpc.call(address, memberMethods.heartbeat, body, {
+      onClusterId: this.#setClusterId,
+      ...options,
+    })
+    // In a small cluster, a closed poll does not shorten the lease.
+    if (this.timings.isLargeCluster && address === this.selector.addresses()[0]) this.#polls.moveTo(address)
+    return response
   }
 
   readonly #setClusterId = (id: string | undefined): void => {
