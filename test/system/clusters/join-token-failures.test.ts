@@ -125,40 +125,57 @@ void t.test('a restore retains machines and removals, and names the join token t
   await waitForInstances(server, 'automatic', 'manual')
 })
 
-void t.test('the tokens of an ephemeral machine go when it is reaped, and it can then return', async t => {
+void t.test('kinds of join tokens', async t => {
   const { cluster, server } = await startFirstServer(t)
-  const machine = await (
-    await addMachine(cluster, 'n1', { token: await createJoinToken(server, '-ephemeral') })
-  ).start()
-  await waitForInstances(server, 'n1')
-  await machine.stop()
-  t.equal((await tokensOf(server, 'n1')).length, 3)
-  t.match(await asOperator(server, 'force-leave', '-prune', 'n1'), { code: 0 })
-  await until('its tokens are deleted', async () => (await tokensOf(server, 'n1')).length === 0)
-  await machine.start()
-  await waitForInstances(server, 'n1')
+
+  await t.test('the join token of a server is limited', async t => {
+    for (const flag of ['-ttl=0', '-ttl=25h', '-uses=0', '-uses=10', '-ephemeral'])
+      t.match(await asOperator(server, 'join-token create', '-server', flag), { code: 1, err: /a server/ }, flag)
+    t.match(await asOperator(server, 'join-token create', '-node-prefix='), { code: 1, err: '-node-prefix is empty' })
+    t.match(JSON.parse(await createJoinToken(server, '-server', '-format=json')), { Token: /^muster1_server_/ })
+    const { out } = await asOperator(server, 'join-token list', '-format=json')
+    const [listed] = JSON.parse(out) as { Uses: number; CreateTime: string; ExpirationTime: string }[]
+    t.strictSame(
+      [listed?.Uses, Date.parse(listed?.ExpirationTime ?? '') - Date.parse(listed?.CreateTime ?? '')],
+      [1, 3_600_000],
+    )
+  })
+
+  await t.test('the tokens of an ephemeral machine go when it is reaped, and it can then return', async t => {
+    const machine = await (
+      await addMachine(cluster, 'n1', { token: await createJoinToken(server, '-ephemeral') })
+    ).start()
+    await waitForInstances(server, 'n1')
+    await machine.stop()
+    t.equal((await tokensOf(server, 'n1')).length, 3)
+    t.match(await asOperator(server, 'force-leave', '-prune', 'n1'), { code: 0 })
+    await until('its tokens are deleted', async () => (await tokensOf(server, 'n1')).length === 0)
+    await machine.start()
+    await waitForInstances(server, 'n1')
+    await machine.stop()
+    await waitForInstances(server)
+  })
+
+  await t.test('a key rotation names the join tokens that it invalidates, and enrolled machines follow it', async t => {
+    const token = await createJoinToken(server, '-description=launch template')
+    const machine = await (await addMachine(cluster, 'before', { token })).start()
+    await waitForInstances(server, 'before')
+    const key = randomBytes(32).toString('base64')
+    t.match(await asOperator(server, 'keyring', `-install=${key}`), { code: 0 })
+    for (const flag of [`-use=${key}`, `-remove=${testKeys.one}`])
+      t.match(await asOperator(server, 'keyring', flag), { code: 0, err: /\(launch template\) is for a previous key/ })
+    t.match((await asOperator(server, 'join-token list')).out, /key-rotated/)
+    await machine.stop()
+    await waitForInstances(server)
+    await machine.start()
+    const late = await (await addMachine(cluster, 'after', { token })).start()
+    await waitForReason(late, /or the key was rotated.*muster join-token create/s)
+    giveToken(late, await createJoinToken(server))
+    await waitForInstances(server, 'after', 'before')
+  })
 })
 
-void t.test('a key rotation names the join tokens that it invalidates, and enrolled machines follow it', async t => {
-  const { cluster, server } = await startFirstServer(t)
-  const token = await createJoinToken(server, '-description=launch template')
-  const machine = await (await addMachine(cluster, 'before', { token })).start()
-  await waitForInstances(server, 'before')
-  const key = randomBytes(32).toString('base64')
-  t.match(await asOperator(server, 'keyring', `-install=${key}`), { code: 0 })
-  for (const flag of [`-use=${key}`, `-remove=${testKeys.one}`])
-    t.match(await asOperator(server, 'keyring', flag), { code: 0, err: /\(launch template\) is for a previous key/ })
-  t.match((await asOperator(server, 'join-token list')).out, /key-rotated/)
-  await machine.stop()
-  await waitForInstances(server)
-  await machine.start()
-  const late = await (await addMachine(cluster, 'after', { token })).start()
-  await waitForReason(late, /or the key was rotated.*muster join-token create/s)
-  giveToken(late, await createJoinToken(server))
-  await waitForInstances(server, 'after', 'before')
-})
-
-void t.test('join tokens need ACLs and encryption, and that of a server is limited', async t => {
+void t.test('join tokens need ACLs and encryption', async t => {
   const cluster = newCluster(t)
   for (const [name, settings, err] of [
     ['plaintext', { acl: secured.acl }, /this server has no encryption key/],
@@ -170,17 +187,6 @@ void t.test('join tokens need ACLs and encryption, and that of a server is limit
     await server.cli('ready', '-wait=1m')
     t.match(await asOperator(server, 'join-token create'), { code: 1, out: /^$/, err })
   }
-  const { server } = await startFirstServer(t)
-  for (const flag of ['-ttl=0', '-ttl=25h', '-uses=0', '-uses=10', '-ephemeral'])
-    t.match(await asOperator(server, 'join-token create', '-server', flag), { code: 1, err: /a server/ }, flag)
-  t.match(await asOperator(server, 'join-token create', '-node-prefix='), { code: 1, err: '-node-prefix is empty' })
-  t.match(JSON.parse(await createJoinToken(server, '-server', '-format=json')), { Token: /^muster1_server_/ })
-  const { out } = await asOperator(server, 'join-token list', '-format=json')
-  const [listed] = JSON.parse(out) as { Uses: number; CreateTime: string; ExpirationTime: string }[]
-  t.strictSame(
-    [listed?.Uses, Date.parse(listed?.ExpirationTime ?? '') - Date.parse(listed?.CreateTime ?? '')],
-    [1, 3_600_000],
-  )
 })
 
 void t.test('a cluster of 0.3.0 rejects join tokens until its last server is upgraded', async t => {

@@ -48,10 +48,15 @@ t.test('it completes a set-up whose file exists, whether or not the agent has re
   ),
 )
 
-t.test('it does not bring back a token that was replaced', t =>
+t.test('it warns about a git work tree, survives a second network, and does not bring back a replaced token', t =>
   onMachine(
     t,
-    script('start && init && muster acl agent-tokens && init'),
+    script('mkdir .git && start && init'),
+    script(`[ "$(cat code)" = 0 ] && grep -q "10-init.json5 has the encryption key .* in the git work tree $PWD" err`),
+    script('[ "$(grep -c "to .gitignore" err)" = 2 ]'),
+    script('stop && ip address add 172.17.0.1/16 dev eth0 && start'),
+    isSecured,
+    script('muster acl agent-tokens && init'),
     isSecured,
     session(`$ muster acl token read -self -token "$(sed -n 's/^ *dns: "\\(.*\\)",/\\1/p' conf/10-init.json5)" 2>&1 | head -1
 ...(ACL not found)`),
@@ -81,10 +86,6 @@ t.test('it takes the address from -bind on a machine with several, and the agent
   ),
 )
 
-t.test('the agent still starts after the machine has got a second network', t =>
-  onMachine(t, script('start && init && stop && ip address add 172.17.0.1/16 dev eth0 && start'), isSecured),
-)
-
 t.test("it retains the operator's address, UI and snapshot settings, and warns about what needs a token", t =>
   onMachine(
     t,
@@ -107,10 +108,10 @@ $ dig +short @127.0.0.1 -p 8600 api.service.consul
   ),
 )
 
-t.test('it changes nothing while the configuration is in the way', t =>
+t.test('it changes nothing while the configuration is in the way, or for a request from another machine', t =>
   onMachine(
     t,
-    script('start'),
+    script(`start -client='127.0.0.1 10.0.0.1'`),
     ...(
       [
         ['{ acl: { default_policy: "allow" } }', 'the setting "acl.default_policy" at conf/z.json5:1 conflicts ...'],
@@ -128,6 +129,9 @@ t.test('it changes nothing while the configuration is in the way', t =>
     isRejected('conf/10-init.json5 exists, but lacks settings that "muster init" writes', '10-init.json5 web.json5'),
     script('cmp mine conf/10-init.json5 && rm conf/10-init.json5 && ln -s /no/file conf/10-init.json5 && init'),
     session('$ cat code; readlink conf/10-init.json5\n1\n/no/file'),
+    script('ip address add 192.0.2.1/24 dev eth0'),
+    session(`$ curl -s --interface 192.0.2.1 10.0.0.1:8500/v1/agent/init
+the request comes from 192.0.2.1, not from the machine of the agent`),
   ),
 )
 
@@ -165,15 +169,6 @@ start -config-format=json && init`),
   ),
 )
 
-t.test('it rejects a request from another machine', t =>
-  onMachine(
-    t,
-    script(`start -client='127.0.0.1 10.0.0.1' && ip address add 192.0.2.1/24 dev eth0`),
-    session(`$ curl -s --interface 192.0.2.1 10.0.0.1:8500/v1/agent/init
-the request comes from 192.0.2.1, not from the machine of the agent`),
-  ),
-)
-
 t.test('the management token goes only to that agent, and only without another token', t =>
   onMachine(
     t,
@@ -204,15 +199,6 @@ t.test('an agent that lacks the management token of the file does not receive it
 echo '{ acl: { tokens: { initial_management: "00000000-0000-4000-8000-000000000009" } } }' > conf/z.json5
 start && init`),
     isRejected('the agent does not use the management token in ...', '10-init.json5 web.json5 z.json5'),
-  ),
-)
-
-t.test('it warns when it writes its secrets into a git work tree', t =>
-  onMachine(
-    t,
-    script('mkdir .git && start && init'),
-    script(`[ "$(cat code)" = 0 ] && grep -q "10-init.json5 has the encryption key .* in the git work tree $PWD" err`),
-    script('[ "$(grep -c "to .gitignore" err)" = 2 ]'),
   ),
 )
 
