@@ -1,7 +1,9 @@
 import assert from 'node:assert'
+import { encodeCheck } from '../../../src/fleet/gate/check-records.js'
 import { gate } from '../../../src/fleet/index.js'
+import type { CheckStatus } from '../../../src/model/catalog/health.js'
 import type { Observation, ObservedCheck } from '../../../src/model/observed-check.js'
-import { noRuns } from '../../../src/model/run-record.js'
+import { noRuns, RunRecord } from '../../../src/model/run-record.js'
 
 export const checkOf = (fields: Partial<ObservedCheck>): ObservedCheck => ({
   key: 'c',
@@ -15,6 +17,13 @@ export const checkOf = (fields: Partial<ObservedCheck>): ObservedCheck => ({
   ...fields,
 })
 
+/** The runs of a check that has run once. */
+export function oneRun(startedAt: number, result: CheckStatus): RunRecord {
+  const runs = new RunRecord()
+  runs.add(startedAt, result)
+  return runs
+}
+
 export const idle = { sync: false, removal: false, declared: false, template: false }
 
 const snapshotOf = (state: gate.GateState) => structuredClone({ ...state, all: [...state.checks.all] })
@@ -23,6 +32,8 @@ const snapshotOf = (state: gate.GateState) => structuredClone({ ...state, all: [
 export class Gate {
   now = 0
   syncLag = 0
+  isLeader = false
+  templateLag: number | undefined
   readonly records = new Map<string, string>()
   readonly #running: Map<string, string>
   readonly #actions: gate.GateAction[] = []
@@ -43,19 +54,27 @@ export class Gate {
     return this.#actions.filter(action => action.type === type)
   }
 
+  /** Writes `REVISION` without loading it. Undefined deletes the file. */
+  write(revision: string | undefined): void {
+    this.#onDisk = new Map(revision === undefined ? [] : [['conf', revision]])
+  }
+
   /** @param changedAt when the files changed that are not `REVISION` */
-  load(revision: string, changedAt: readonly number[] = []): void {
+  load(revision: string | undefined, changedAt: readonly number[] = []): void {
     const { now } = this
-    const revisions = (this.#onDisk = new Map([['conf', revision]]))
+    this.write(revision)
+    const revisions = this.#onDisk
     const after = gate.copySearchStart(this.state, revisions, now)
     const firstChangeAt = after === undefined ? undefined : Math.min(...changedAt.filter(at => at > after))
     this.#dispatch({ type: 'loaded', now, revisions, firstChangeAt })
   }
 
   observe(checks: readonly ObservedCheck[], removed: Observation['removed'] = 'others'): void {
-    const { now, syncLag } = this
-    const readings = { now, syncLag, onDisk: this.#onDisk, isLeader: false, templateLag: undefined }
-    this.#dispatch({ type: 'observed', readings, observation: { checks, removed } })
+    this.#dispatch({ type: 'observed', readings: this.#readings(), observation: { checks, removed } })
+  }
+
+  override(): void {
+    this.#dispatch({ type: 'overridden', now: this.now })
   }
 
   poll(progress: Partial<gate.Progress> = {}): void {
@@ -63,9 +82,20 @@ export class Gate {
     this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
   }
 
+  /** Polls an agent that is starting or stopping. */
+  pollWithoutChecks(progress: Partial<gate.Progress> = {}): void {
+    this.#dispatch({ type: 'observed', readings: this.#readings(), observation: undefined })
+    this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
+  }
+
   restart({ isUpgrade = false } = {}): void {
     this.state = this.#initialState(isUpgrade)
-    this.load(this.#onDisk.get('conf') ?? '')
+    this.load(this.#onDisk.get('conf'))
+  }
+
+  #readings(): gate.Readings {
+    const { now, syncLag, isLeader, templateLag } = this
+    return { now, syncLag, onDisk: this.#onDisk, isLeader, templateLag }
   }
 
   #initialState(isUpgrade: boolean): gate.GateState {
@@ -74,7 +104,7 @@ export class Gate {
     return gate.initialState({ now: this.now, running, loaded: this.#onDisk, checks, isUpgrade })
   }
 
-  /** Throws if the transition or the report changes the previous state. */
+  /** Throws if the transition or the report changes the previous state, or if a write is missing or needless. */
   #dispatch(event: gate.GateEvent): void {
     const before = snapshotOf(this.state)
     const { state, actions } = gate.next(this.state, event)
@@ -85,8 +115,13 @@ export class Gate {
     const store = (map: Map<string, string>, key: string, value: string | undefined) =>
       value === undefined ? map.delete(key) : map.set(key, value)
     for (const action of actions) {
-      if (action.type === 'persist-check') store(this.records, action.key, action.text)
+      if (action.type === 'persist-check') {
+        assert.notStrictEqual(action.text, this.records.get(action.key))
+        store(this.records, action.key, action.text)
+      }
       if (action.type === 'persist-revision') store(this.#running, action.directory, action.revision)
     }
+    for (const [key, check] of state.checks.all)
+      assert.strictEqual(encodeCheck(gate.decodeCheck(this.records.get(key) ?? '')), encodeCheck(check))
   }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ObservedCheck } from '../../../src/model/observed-check.js'
 import { RunRecord } from '../../../src/model/run-record.js'
-import { checkOf, Gate, idle } from './support.js'
+import { checkOf, Gate, idle, oneRun } from './support.js'
 
 /** An agent with one check, which a script of words drives. Time advances with each word. */
 function machine(kind: ObservedCheck['kind']) {
@@ -42,10 +42,12 @@ function machine(kind: ObservedCheck['kind']) {
     'second-ttl': () => (state.hasShortId = false),
     'arrive': () => [observe(), gate.load(`r${++revision}`, writtenAt)],
     'return': () => [observe(), gate.load(`r${revision}`, writtenAt), words.apply?.()],
+    'load': () => [observe(), gate.load(`r${revision}`, writtenAt)],
     'empty': () => [observe(), gate.load('', writtenAt)],
     'write': () => (writtenAt = [gate.now]),
     'apply': () => [observe(), gate.poll()],
     'stall': () => gate.poll({ obstacles: ['an invalid file'] }),
+    'stall-unsynced': () => gate.poll({ obstacles: ['an invalid file'], busy: { ...idle, sync: true } }),
     'misrender': () => gate.poll({ obstacles: ['a failed template'], busy: { ...idle, template: true } }),
     'render': () => gate.poll({ busy: { ...idle, template: true } }),
     'revision': () => [words.arrive?.(), words.apply?.()],
@@ -83,6 +85,7 @@ const table = [
   ['polled', 'pass revision fail revision fail', 'holds failed'],
   ['polled', 'pass revision fail restart fail revision fail', 'holds failed'],
   ['polled', 'pass revision fail revision pass', ''],
+  ['polled', 'pass revision fail revision', 'holds not-run'],
   ['polled', 'pass revision warn', 'holds warning'],
   ['polled', 'pass revision warn restart revision warn', 'holds warning'],
   ['polled', 'pass revision warn revision pass', ''],
@@ -91,6 +94,10 @@ const table = [
   ['polled', 'pass edit revision warn', ''],
   ['polled', 'pass edit warn revision warn', ''],
   ['polled', 'pass restart revision fail', 'holds failed'],
+  ['polled', 'pass restart', 'holds not-run'],
+  ['polled', 'pass restart pass', ''],
+  ['polled', 'pass fail pass restart revision fail', 'holds failed'],
+  ['polled', 'pass warn pass restart revision warn', 'holds warning'],
   ['polled', 'pass arrive fail revision fail', 'holds failed'],
   ['polled', 'pass arrive slow-fail apply fail', 'holds failed'],
   ['polled', 'pass arrive stall restart fail', 'holds failed'],
@@ -101,10 +108,20 @@ const table = [
   ['polled', 'pass fail renumber revision fail', 'failed-earlier'],
   ['polled', 'pass fail edit fail', 'holds failed'],
   ['polled', 'pass drain edit revision', 'maintenance'],
+  ['polled', 'pass warn drain', ''],
   ['polled', 'pass drain edit revision pass', ''],
   ['polled', 'pass drain edit revision fail undrain', 'holds failed'],
   ['polled', 'pass write fail revision fail', 'holds failed'],
   ['polled', 'pass fail write revision fail', 'failed-earlier'],
+  ['polled', 'pass fail restart write fail revision fail', 'failed-earlier'],
+  ['polled', 'pass write fail load', 'failed-earlier'],
+  ['polled', 'pass write pass fail revision fail', 'holds failed'],
+  ['polled', 'pass write fail arrive arrive apply fail', 'holds failed'],
+  ['polled', 'pass write fail arrive empty revision fail', 'holds failed'],
+  ['polled', 'pass empty pass', ''],
+  ['polled', 'pass restart empty pass', ''],
+  ['polled', 'pass fail empty warn revision warn', ''],
+  ['polled', 'pass warn revision write fail empty warn', ''],
   ['polled', 'pass empty write fail write revision fail', 'holds failed'],
   ['polled', 'pass write fail empty write revision fail', 'holds failed'],
   ['polled', 'pass write warn empty write revision warn', 'holds warning'],
@@ -122,6 +139,10 @@ const table = [
   ['polled', 'pass arrive misrender pass fail misrender render apply fail', 'failed-earlier'],
   ['polled', 'pass arrive misrender pass render fail render apply fail', 'holds failed'],
   ['polled', 'pass arrive render pass stall fail stall apply fail', 'holds failed'],
+  ['polled', 'pass arrive stall-unsynced pass fail stall-unsynced apply fail', 'holds failed'],
+  ['polled', 'pass fail arrive render apply fail', 'failed-earlier'],
+  ['polled', 'pass stall', ''],
+  ['polled', 'pass arrive apply pass stall', ''],
   ['polled', 'pass empty return', 'holds not-run'],
   ['polled', 'pass empty revision pass fail', 'failed-earlier'],
   ['polled', 'pass fail empty write revision fail', 'failed-earlier'],
@@ -142,6 +163,8 @@ const table = [
   ['polled', 'old-release fail revision fail', 'failed-earlier'],
   ['container', 'start', 'holds not-run'],
   ['container', 'start fail revision', 'failed-earlier'],
+  ['container', 'pass empty fail revision fail', 'failed-earlier'],
+  ['container', 'pass write fail revision fail', 'failed-earlier'],
   ['ttl', 'start revision', 'unreported'],
   ['ttl', 'start revision expire', 'holds awaits-report'],
   ['ttl', 'start fail', 'holds failed'],
@@ -153,6 +176,8 @@ const table = [
   ['ttl', 'pass renumber revision', 'holds awaits-report'],
   ['ttl', 'pass renumber revision restart edit revision', 'holds awaits-report'],
   ['ttl', 'pass renumber revision pass', ''],
+  ['ttl', 'pass restart renumber revision', 'holds awaits-report'],
+  ['ttl', 'start edit restart pass restart', ''],
   ['ttl', 'pass second-ttl revision', 'holds awaits-report'],
   ['ttl', 'pass second-ttl revision pass', ''],
   ['tag', 'start fail revision fail', ''],
@@ -161,6 +186,7 @@ const table = [
   ['tag', 'pass edit revision', 'holds not-run'],
   ['tag', 'pass edit revision fail', 'holds tag-lost'],
   ['template', 'pass revision', ''],
+  ['template', 'start', ''],
   ['template', 'pass fail revision', ''],
   ['template', 'pass fail restart fail empty revision', ''],
   ['template', 'pass empty fail revision', 'holds failed'],
@@ -219,4 +245,57 @@ t.test('the records have the format of 0.7.0', async t => {
   t.strictSame(Object.fromEntries(gate.records), {
     'ttl c': String.raw`{"version":"v","ttlOwner":"[\"\",\"web\"]","reason":"added","isFailing":true,"isWarning":false}`,
   })
+})
+
+t.test('a TTL check counts as renamed only if it is new and replaces a TTL check', async t => {
+  const ttl = (key: string, version = '') => checkOf({ key, kind: 'ttl', version })
+  const table = [
+    ['it replaces a TTL check', [ttl('old')], ['awaits-report']],
+    ['it replaces an HTTP check', [checkOf({ key: 'old' })], []],
+    ['it is edited while another one is removed', [ttl('old'), ttl('c', 'v1')], []],
+  ] as const
+  for (const [what, before, expected] of table) {
+    const gate = new Gate()
+    gate.observe(before.map(check => ({ ...check, runs: oneRun(0, 'passing') })))
+    gate.observe([ttl('c', 'v2')])
+    t.strictSame(
+      gate.report.own?.suspects.map(({ state }) => state),
+      expected,
+      what,
+    )
+  }
+})
+
+t.test('the removal of a check deletes only its own record and finding', async t => {
+  const gate = new Gate()
+  gate.observe(['db', 'web'].map(name => checkOf({ key: name, service: name })))
+  gate.observe([], ['db', 'unknown'])
+  t.strictSame([...gate.records.keys()], ['web'])
+  t.strictSame(gate.report.checks, [{ id: 'c', service: 'web', hasRun: false }])
+})
+
+t.test('a check is suspect if its record is damaged, or if the first revision after an upgrade adds it', async t => {
+  const damaged = new Gate()
+  damaged.records.set('c', '{"vers')
+  damaged.restart()
+  const upgraded = new Gate()
+  upgraded.restart({ isUpgrade: true })
+  upgraded.load('aaa')
+  for (const gate of [damaged, upgraded]) {
+    gate.observe([checkOf({ runs: oneRun(0, 'critical') })])
+    t.match(gate.report.own?.suspects, [{ state: 'failed' }])
+  }
+})
+
+t.test('an old failure does not make a copy start before a file that another check has passed with', async t => {
+  const gate = new Gate()
+  const runs = new RunRecord()
+  const old = checkOf({ key: 'old', service: 'db', runs: oneRun(0, 'critical') })
+  gate.restart({ isUpgrade: true })
+  for (const result of ['passing', 'critical'] as const) {
+    runs.add((gate.now += 100), result)
+    gate.observe([old, checkOf({ runs })])
+  }
+  gate.load('', [50])
+  t.strictSame(gate.report.own?.suspects, [])
 })
