@@ -1,6 +1,7 @@
 // Decides which checks a deployment is to blame for. A check is suspect once it is added or edited, or when a revision
 // arrives while it passes. It stays suspect until it next succeeds, also across restarts.
 import type { Observation, ObservedCheck } from '../../model/observed-check.js'
+import type { Runs } from '../../model/run-record.js'
 import { withChanges, type TrackedCheck, type TrackedChecks } from './tracked-checks.js'
 
 interface ObservationContext {
@@ -81,12 +82,16 @@ const withStop = (tracked: TrackedCheck, { isStopped }: ObservedCheck): TrackedC
     ? { ...tracked, suspicion: undefined, failingSince: -Infinity, warningSince: undefined }
     : tracked
 
+/** Whether the check warns, or fails without having passed since a time. It may have warned before that failure. */
+const isDegradedSince = ({ warningSince, failingSince, passedAt }: Runs, at: number): boolean =>
+  warningSince !== undefined || (failingSince !== undefined && (passedAt === undefined || passedAt < at))
+
 function withRuns(tracked: TrackedCheck, { runs }: ObservedCheck): TrackedCheck {
   if (runs.latestAt === -Infinity) return tracked
   const { suspicion } = tracked
   const hasSucceededSince = (at: number): boolean => runs.succeededAt > -Infinity && runs.succeededAt >= at
   // A broken script often exits with 1. That warning leaves the instance in DNS, but not in load balancers.
-  const hasDegraded = suspicion?.reason === 'passed' && runs.warningSince !== undefined
+  const hasDegraded = suspicion?.reason === 'passed' && isDegradedSince(runs, suspicion.since)
   const isCleared = suspicion !== undefined && hasSucceededSince(suspicion.since) && !hasDegraded
   // After an edit or a restart, a check has new runs, but the same failure goes on.
   const isSameFailure = tracked.failingSince !== undefined && !hasSucceededSince(tracked.failingSince)

@@ -87,6 +87,11 @@ const table = [
   ['polled', 'pass revision fail revision pass', ''],
   ['polled', 'pass revision fail revision', 'holds not-run'],
   ['polled', 'pass revision warn', 'holds warning'],
+  ['polled', 'pass revision warn fail', 'holds failed'],
+  ['polled', 'pass revision warn fail warn', 'holds warning'],
+  ['polled', 'pass revision warn fail pass', ''],
+  ['polled', 'pass arrive apply restart warn fail', 'holds failed'],
+  ['polled', 'pass revision warn empty fail warn', 'holds warning'],
   ['polled', 'pass revision warn restart revision warn', 'holds warning'],
   ['polled', 'pass revision warn revision pass', ''],
   ['polled', 'pass warn restart revision warn', ''],
@@ -245,6 +250,22 @@ t.test('the records have the format of 0.7.0', async t => {
   t.strictSame(Object.fromEntries(gate.records), {
     'ttl c': String.raw`{"version":"v","ttlOwner":"[\"\",\"web\"]","reason":"added","isFailing":true,"isWarning":false}`,
   })
+})
+
+t.test('a check that has passed between two observations is no longer suspect, even if it fails now', async t => {
+  const { play, gate } = machine('polled')
+  play('pass revision')
+  const runs = oneRun(100, 'passing')
+  runs.add(110, 'critical')
+  gate.observe([checkOf({ key: 'v0', runs })])
+  t.strictSame(gate.report.own?.suspects, [])
+})
+
+t.test('a success ends a suspicion even if the runs have no time of a pass, as on an external node', async t => {
+  const { play, gate } = machine('polled')
+  play('pass revision')
+  gate.observe([checkOf({ key: 'v0', runs: { latestAt: 100, succeededAt: 100, failingSince: undefined } })])
+  t.strictSame(gate.report.own?.suspects, [])
 })
 
 t.test('a TTL check counts as renamed only if it is new and replaces a TTL check', async t => {
