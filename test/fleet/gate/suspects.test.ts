@@ -246,8 +246,9 @@ t.test('a run with the same result changes nothing, and is not persisted', async
 
 t.test('the records have the format of 0.7.0', async t => {
   const gate = new Gate()
-  gate.observe([checkOf({ key: 'ttl c', kind: 'ttl', version: 'v' })])
+  gate.observe([checkOf({ key: 'ttl c', kind: 'ttl', version: 'v' }), checkOf({})])
   t.strictSame(Object.fromEntries(gate.records), {
+    'c': '{"version":"","reason":"added","isFailing":true,"isWarning":false}',
     'ttl c': String.raw`{"version":"v","ttlOwner":"[\"\",\"web\"]","reason":"added","isFailing":true,"isWarning":false}`,
   })
 })
@@ -308,14 +309,15 @@ t.test('a check is suspect if its record is damaged, or if the first revision af
   }
 })
 
-t.test('an old failure does not make a copy start before a file that another check has passed with', async t => {
+t.test('a copy is not blamed for a file that a check has passed with, whatever other checks do', async t => {
   const gate = new Gate()
   const runs = new RunRecord()
   const old = checkOf({ key: 'old', service: 'db', runs: oneRun(0, 'critical') })
+  const expired = checkOf({ key: 'ttl', kind: 'ttl', runs: oneRun(0, 'passing'), isCritical: true })
   gate.restart({ isUpgrade: true })
   for (const result of ['passing', 'critical'] as const) {
     runs.add((gate.now += 100), result)
-    gate.observe([old, checkOf({ runs })])
+    gate.observe([old, expired, checkOf({ runs })])
   }
   gate.load('', [50])
   t.strictSame(gate.report.own?.suspects, [])
