@@ -6,6 +6,7 @@ import { base, decide, hostOf, liveInstances, type Fleet, type Situation } from 
 
 const allowing = (...allowedRemovals: string[]) => ({ base: { ...base, allowedRemovals } })
 const unfinished = { base: { ...base, isUnfinished: true } }
+const withoutWeb = { allowedRemovals: ['web'] }
 const gone = { a: 'web:blue >', b: 'web:blue >' }
 
 /** A name that only the next stage would take away is in parentheses. */
@@ -64,6 +65,50 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
   ['a query can move to a new service', { a: 'old', b: '> new', s: 'q=old > q=new' }, {}, ''],
   ['and follows once that is healthy', { a: 'old', b: '> new', s: 'q=old > q=new' }, { done: ['b'] }, ''],
   ['but not before', { a: 'old', b: '> new', s: 'q=old > q=new' }, { first: ['s'] }, '(q.query)'],
+  ['a query with a failover is not lost if it finds nothing here', { s: 'remote=old > remote=new' }, {}, ''],
+  [
+    'a query with a failover is lost if it loses its local instances',
+    { a: 'old', s: 'remote=old > remote=new' },
+    {},
+    'remote.query',
+  ],
+  ['an edited template is not lost', { a: 'old', s: 'geo*=old > geo*=new' }, {}, ''],
+  ['an edited query that selects nothing now is not lost', { s: 'q=old > q=new' }, {}, ''],
+  ['a query remains while a skipped server has it', { a: 'web', s1: 'q=web >', s2: 'q=web' }, { skipped: ['s2'] }, ''],
+  ['a failover to listed datacenters may find something', { s: 'listed=web >' }, {}, 'listed.query'],
+  ['a skipped server retains its query', { a: 'web >', s: 'q=web >' }, { skipped: ['s'], ...withoutWeb }, 'q.query'],
+  ['a skipped server gets no new query', { a: 'web >', s: '> q=web' }, { skipped: ['s'], ...withoutWeb }, ''],
+  ['a deployed server has its new query', { a: 'web >', s: '> q=web' }, { done: ['s'], ...withoutWeb }, 'q.query'],
+  ['a deployed server lacks its old query', { a: 'web >', s: 'q=web >' }, { done: ['s'], ...withoutWeb }, ''],
+  [
+    'a server with unknown files can break a query',
+    { a: 'old', s1: '> q=new', s2: 'q=old > q=new' },
+    { fields: { s1: { before: undefined } } },
+    'q.query',
+  ],
+  ['a file can take over an instance from the API', { a: '> web', b: 'web >' }, { registered: { a: 'web' } }, ''],
+  [
+    'a tag is lost although serve_critical retains its service',
+    { a: 'web:blue > web' },
+    { status: { a: 'critical' }, live: { servesCritical: () => true } },
+    'blue.web',
+  ],
+  ['a removed name does not hide one that moves too late', { a: 'db web >', b: '> web' }, { first: ['a'] }, 'db (web)'],
+  [
+    'after the first stage, only the losses of the next one count',
+    { a: '', b: '', c: 'web >' },
+    { done: ['a'], stages: [['b'], ['c']] },
+    '',
+  ],
+  [
+    'a tag is lost permanently if a later stage removes its service',
+    { a: '', b: 'web:blue >', c: 'web >' },
+    { done: ['a'], stages: [['b'], ['c']] },
+    'blue.web',
+  ],
+  ['one matching flag is enough', { a: 'web >' }, { allowedRemovals: ['db', 'web'] }, ''],
+  ['one matching trailer is enough', { a: 'web >' }, { fields: { a: allowing('db', 'web') } }, ''],
+  ['a host without a base allows no removal', { a: 'web >' }, { fields: { a: { base: 'none' } } }, 'web'],
   ['the flag for a service covers its tags', { a: 'web:blue > web' }, { allowedRemovals: ['WEB'] }, ''],
   ['but not its queries', { a: 'web >', s: 'q=web' }, { allowedRemovals: ['web'] }, 'q.query'],
   ['a pattern covers version tags', { a: 'web:v1:blue > web:v2' }, { allowedRemovals: ['v*.web'] }, 'blue.web'],
@@ -91,12 +136,36 @@ t.test('a loss names its hosts, its file and the hosts to which it moves', async
   t.matchStrict(decide({ a: 'x > y', b: 'y > x' }).losses, [{ gainers: ['b'], starter: undefined }])
 })
 
+t.test('a loss names only the hosts that take the name away, and those that gain it', async t => {
+  const takers = (fleet: Fleet, situation?: Situation) =>
+    decide(fleet, situation).losses.map(({ hosts }) => hosts.map(({ name }) => name).join())
+  t.strictSame(takers({ a: 'web', s: 'q=web >' }), ['s'])
+  const critical = { status: { a: 'critical', b: 'critical' }, live: { servesCritical: () => true } }
+  t.strictSame(takers({ a: 'web >', b: 'web' }, critical), ['a'])
+  const [loss] = decide({ a: 'x > y', b: 'y > x', c: '> x', d: '' }, { first: ['a'] }).losses
+  t.strictSame([loss?.service, loss?.gainers, loss?.starter], [undefined, ['b', 'c'], undefined])
+})
+
 t.test('a missing instance returns only to a host that has not applied its last commit', async t => {
   const instances = liveInstances([hostOf('a', 'web >')], {})
   const lost = (isUnapplied: boolean) =>
     decide({ a: 'web >', b: 'web' }, { first: ['b'], fields: { b: { isUnapplied } }, live: { instances } }).losses
       .length
   t.strictSame([lost(true), lost(false)], [0, 1])
+})
+
+t.test('any one of the servers that declare an external instance can replace or restore it', async t => {
+  const external = (change: string) => {
+    const { before, after } = hostOf('rds', change)
+    return { before, after }
+  }
+  const lost = (fields: NonNullable<Situation['fields']>) => {
+    const instances = liveInstances([hostOf('rds', 'db')], {})
+    const stages = [['s1', 's2']]
+    return decide({ s1: '', s2: '' }, { fields, stages, live: { instances } }).losses
+  }
+  t.strictSame(lost({ s1: external('db > db#2'), s2: external('> db#2') }), [])
+  t.strictSame(lost({ s1: { ...external('db db#2 > db#2'), isUnapplied: true }, s2: external('db db#2 > db#2') }), [])
 })
 
 const instance = (service: string) => fc.constantFrom('', '', service, `${service}:t`, `${service}#2`)

@@ -11,6 +11,8 @@ t.test('a host that cannot be deployed to safely stops the deployment, unless th
     [{ absence: 'it is down' }, { first: ['s'] }, /^warning s: it is down; it gets the commit anyway/],
     [{ absence: 'it is down', isAlive: false }, { skipped: ['s'] }, /^$/],
     [{ absence: 'it is down' }, { first: ['a'], isRepair: true }, /^$/],
+    [{ absence: 'it is down' }, { first: ['s'], isRepair: true }, /^warning s: it is down/],
+    [{ absence: 'it is down' }, { done: ['a'] }, /^$/],
     [{}, { skipped: ['s'] }, /^error s: a running server cannot be skipped/],
     [{ isServer: false, trouble: 'failed' }, { skipped: ['s'] }, /^warning s: skipped, although/],
     [{ base: 'none', revision: '' }, {}, /^warning s: no revision runs yet, so the names .* go unseen$/],
@@ -33,10 +35,41 @@ t.test('a host that cannot be deployed to safely stops the deployment, unless th
   }
 })
 
+t.test('hosts with the same objection share a message', async t => {
+  const down = { absence: 'it is down' }
+  const { objections } = decide({ a: '', b: '', c: '' }, { fields: { a: down, b: { absence: 'it left' }, c: down } })
+  t.strictSame(
+    objections.map(({ message }) => message),
+    ['a, c: it is down', 'b: it left'],
+  )
+})
+
+t.test('the hint of an objection gives the way to go on', async t => {
+  const table: readonly (readonly [Partial<Host>, Situation, RegExp])[] = [
+    [{ absence: 'it is down' }, {}, /-skip=NAME.*-first=NAME/],
+    [{ absence: 'it is down' }, { first: ['s'] }, /^start the agent/],
+    [{}, { skipped: ['s'] }, /deploy to this server too, or stop it$/],
+    [{ base: 'missing' }, {}, /must push it/],
+    [diverged, {}, /^pull or merge that commit/],
+    [{ ...diverged, trouble: 'failed' }, {}, /^that deployment has failed/],
+    [{}, { allowedRemovals: ['web'] }, /TAG\.SERVICE/],
+  ]
+  for (const [s, situation, hint] of table)
+    t.match(decide({ a: '', s: '> data' }, { ...situation, fields: { s } }).objections, [{ hint }])
+})
+
+t.test('-allow-removal gets no warning if any host declares the name, or may have declared it', async t => {
+  const objections = (situation: Situation) => decide({ a: 'db web', s: 'q=web' }, situation).objections
+  t.strictSame(objections({ allowedRemovals: ['web', 'q.query'] }), [])
+  const fields = { a: { isBeforeIncomplete: true } }
+  t.strictSame(objections({ allowedRemovals: ['other'], fields }), objections({ fields }))
+})
+
 t.test('a change of declared data on only some servers gets a warning, unless the others are ahead', async t => {
   const messages = (situation: Situation) =>
     decide({ a: '', s1: '> data', s2: '' }, situation).objections.map(({ message }) => message)
   t.strictSame(messages({}), ['the commit changes the declared data of s1, but not of s2'])
+  t.match(decide({ s1: '> data', s2: '' }).objections, [{ hint: /^give all servers the same files/ }])
   t.strictSame(messages({ fields: { s2: { revision: 'b' } } }), [])
 })
 
@@ -51,19 +84,20 @@ t.test('-first and -skip accept patterns, and reject what they cannot mean', asy
     [hosts, [], ['db,web-2'], { message: /-skip: no directory/, hint: /repeat -skip/ }],
     [hosts, ['db'], ['d*'], { message: /both name db/ }],
     [hosts, [], ['*'], { message: /leaves no host/ }],
-    [['a*', 'b'], [], [], { message: /has \* or \?/ }],
-    [['a', 'A'], [], [], { message: /the same node/ }],
+    [['a*', 'b'], [], [], { message: /"hosts\/a\*" has \* or \?/ }],
+    [['a', 'A'], [], [], { message: /a and A in hosts are for the same node/ }],
   ]
-  for (const [names, first, skip, error] of table) t.throws(() => selectHosts(names, { first, skip }), error)
+  for (const [names, first, skip, error] of table)
+    t.throws(() => selectHosts(names, { first, skip }), { code: 'DEPLOY_HOSTS', hint: /./, ...error })
 })
 
 t.test('a base has the trailers that it lacks, and is unfinished while a host runs the restored files', async t => {
   const commits = new Map(
     Object.entries({
       first: { parents: ['root'], message: 'Allow-Removal: old' },
-      bad: { parents: ['first'], message: 'Squash\n\n* One\n\nallow-removal: a, v*.b\n\n* Not Allow-Removal: c\n' },
+      bad: { parents: ['first'], message: 'Squash\n\n* One\n\n    allow-removal: a, v*.b\n\n* Not Allow-Removal: c\n' },
       side: { parents: ['root'], message: 'Allow-Removal: side' },
-      revert: { parents: ['bad'], message: '' },
+      revert: { parents: ['bad'], message: 'Allow-Removal:' },
     }),
   )
   const history = { commits, hasSameFiles: (id: string) => id === 'first' }
@@ -73,4 +107,6 @@ t.test('a base has the trailers that it lacks, and is unfinished while a host ru
     side: { id: 'side', isContained: false, isUnfinished: false, allowedRemovals: ['a', 'v*.b', 'old'] },
   })
   t.equal(basesOf('revert', ['bad'], history).get('bad')?.isUnfinished, false, 'every host has received it')
+  const edited = basesOf('revert', ['first', 'bad'], { commits, hasSameFiles: () => false })
+  t.equal(edited.get('bad')?.isUnfinished, false, 'the commit restores no files')
 })

@@ -91,6 +91,31 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
     { fields: { a: onData, b: failed } },
     'a b | s',
   ],
+  ['servers without a change of data have a canary', { s1: '> ~x', s2: '> ~x' }, {}, 's1 | s2'],
+  [
+    'the fix for a key follows the hosts of -first',
+    { a: '', b: '', s: '> data' },
+    { first: ['b'], fields: { a: onData } },
+    'b | s | a',
+  ],
+  [
+    'the fix for a key waits if any edit of any server may bring the failure',
+    { a: '', s1: '> data', s2: '> data ~x ~template_t' },
+    { fields: { a: onData } },
+    'a | s1 s2',
+  ],
+  [
+    'a query precedes the removal of its old tag',
+    { a: 'web:old > web', b: 'web:new', s: 'q=web:old > q=web:new ~x' },
+    {},
+    's | a | b',
+  ],
+  [
+    'an unchanged query does not precede a removal',
+    { a: 'web >', b: 'web', s: 'q=web > q=web data ~x' },
+    {},
+    'a | b s',
+  ],
   ['a repair copies only to the hosts of -first', edited, { first: ['c', 'b'], isRepair: true }, 'c b'],
 ]
 

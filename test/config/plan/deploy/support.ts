@@ -35,7 +35,7 @@ function namesOf(node: string, text: Declarations): DeclaredNames {
     .filter(word => word.includes('='))
     .map(word => {
       const [name = '', service = '', ...tags] = word.split(/[=:]/)
-      const failover = { nearestN: name === 'remote' ? 1 : 0, datacenters: null }
+      const failover = { nearestN: name === 'remote' ? 1 : 0, datacenters: name === 'listed' ? ['dc2'] : null }
       const criteria = { onlyPassing: false, ignoreCheckIds: null, nodeMeta: null, serviceMeta: null, connect: false }
       const template = { type: name.endsWith('*') ? 'name_prefix_match' : '' }
       const query = { template, service: { service, tags, failover, ...criteria } }
