@@ -22,8 +22,18 @@ export function errorMessage(thrown: unknown): string {
   return 'syscall' in thrown && thrown.syscall === 'uv_cwd' ? 'cannot resolve a relative path' : thrown.message
 }
 
+/** From Node.js 23, `rmSync` reports these errors with an empty code, and with the C library's text in the message. */
+const codesOfRemoval = [
+  ['Read-only file system', 'EROFS'],
+  ['Input/output error', 'EIO'],
+  ['No space left on device', 'ENOSPC'],
+  ['Disk quota exceeded', 'EDQUOT'],
+] as const
+
 /** Returns the system error code (`ENOENT`, `ECONNREFUSED`) of a thrown value, if it has one. */
 export function errorCode(thrown: unknown): string | undefined {
-  const code = thrown instanceof Error ? (thrown as NodeJS.ErrnoException).code : undefined
+  if (!(thrown instanceof Error)) return undefined
+  const { code } = thrown as NodeJS.ErrnoException
+  if (code === '') return codesOfRemoval.find(([text]) => thrown.message.includes(`Unknown error: ${text}`))?.[1]
   return typeof code === 'string' ? code : undefined
 }
