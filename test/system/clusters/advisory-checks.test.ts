@@ -72,7 +72,10 @@ void t.test('a failing advisory check is reported, and removes nothing', async t
   await until('the check decides about traffic', async () => (await instances(server, 'follower')).length === 0)
   writeChecks(true)
   await until('it is advisory again', async () => (await instances(server, 'follower')).length === 1)
-  t.strictSame(idsOf(await read(server, '/v1/health/node/c1')), ['alias', 'serfHealth'])
+  // With ACLs, the agent removes the check in a write of its own.
+  const checkIds = async () => idsOf(await read(server, '/v1/health/node/c1'))
+  await until('the check has left the catalog', async () => !(await checkIds()).includes('slow'))
+  t.strictSame(await checkIds(), ['alias', 'serfHealth'])
 })
 
 void t.test(
