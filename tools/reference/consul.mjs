@@ -31,7 +31,7 @@ Like Consul 1.10, muster ends a blocking query when an object that the route is 
 
 | route below \`/v1/\` | both end it for a change of | only Consul also for | only muster also for |
 | --- | --- | --- | --- |
-| \`catalog/services\` | any instance; with \`node-meta\`, also any node | | |
+| \`catalog/services\` | any instance; with \`node-meta\`, also any node | | any node, with \`filter\` |
 | \`catalog/nodes\` | any node | | |
 | \`catalog/service/NAME\` | its instances and their nodes | any instance, while the service has none | their checks |
 | \`catalog/node/NAME\`, \`catalog/node-services/NAME\` | the node and its instances | | its checks |
