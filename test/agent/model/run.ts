@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import JSON5 from 'json5'
 import type { Agent } from '../../../src/agent/index.js'
+import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { errorCode, errorMessage } from '../../../src/lib/errors.js'
 import { SteppedClock } from './clock.js'
 import { editFiles, restoreRequiredFiles } from './edits.js'
@@ -259,16 +260,13 @@ class Run {
     throw new Error('the agent does not respond')
   }
 
-  /** Waits until only timers are left. The agent does no real I/O in the background, so turns of the loop suffice. */
-  #idle(): Promise<void> {
-    const { servers } = this.#machine
-    return new Promise(resolve => {
-      const turn = (quietTurns: number, requests: number): void => {
-        if (quietTurns === 5) resolve()
-        else setImmediate(turn, requests === servers.requests ? quietTurns + 1 : 0, servers.requests)
-      }
-      turn(0, servers.requests)
-    })
+  /**
+   * Waits until only timers are left. The agent does no real I/O in the background, so it is idle once nothing waits
+   * for the next turn of the loop. A fixed number of turns is not enough: sliced work needs more on a busy machine.
+   */
+  async #idle(): Promise<void> {
+    do await nextTurn()
+    while (process.getActiveResourcesInfo().includes('Immediate'))
   }
 
   #objects(): readonly unknown[] {

@@ -24,7 +24,6 @@ export class Servers {
   readonly revisions: (readonly Instance[])[] = []
   readonly writes: SyncRequest[] = []
   readonly target: SyncTarget
-  requests = 0
   inFlight = 0
   hasLastRequestFailed = false
 
@@ -73,7 +72,6 @@ export class Servers {
   }
 
   async #send<Result>(request: () => Promise<Result>): Promise<Result> {
-    this.requests++
     this.inFlight++
     try {
       if (this.state === 'slow') await pause(this.clock, slowRequestMs)
