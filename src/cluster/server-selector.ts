@@ -287,8 +287,7 @@ export class ServerSelector {
   async #checkAll(others: readonly string[]): Promise<string | undefined> {
     const current = await findCurrentServer(this.#deps, others)
     const isStopped = (address: string): boolean => errorCode(this.#deps.rpc.health(address).failure) === 'ECONNREFUSED'
-    this.#selectFirstIfUnknown()
-    if (this.#all().every(isStopped)) this.#restart = { kind: 'all-stopped' }
+    if (this.#deps.ranked().every(isStopped)) this.#restart = { kind: 'all-stopped' }
     return current
   }
 
