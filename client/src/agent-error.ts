@@ -1,3 +1,5 @@
+import { inspect } from 'node:util'
+
 /**
  * The agent did not respond or rejected the request. The message includes the request and the response, never the
  * token.
@@ -23,4 +25,13 @@ export class AgentError extends Error {
 export function withContext(context: string, cause: AgentError): AgentError {
   const { message, status } = cause
   return new AgentError(`${context}: ${message}`, status === undefined ? { cause } : { cause, status })
+}
+
+/** Describes any thrown value. Avoids `instanceof`, because under Jest the errors of Node.js come from another realm. */
+export function reasonOf(error: unknown): string {
+  const { errors, message } = Object(error) as { readonly errors?: unknown; readonly message?: unknown }
+  if (typeof message === 'string' && message !== '') return message
+  // A host with several addresses, such as localhost, fails once for each.
+  if (Array.isArray(errors)) return errors.map(reasonOf).join(', ')
+  return typeof error === 'string' ? error : inspect(error, { depth: -1 })
 }

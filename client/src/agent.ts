@@ -1,6 +1,6 @@
 import { validateHeaderValue, type IncomingHttpHeaders } from 'node:http'
 import { parseAddress, type AgentAddress } from './address.js'
-import { AgentError } from './agent-error.js'
+import { AgentError, reasonOf } from './agent-error.js'
 import { onAbort } from './on-abort.js'
 import { enqueue } from './request-queue.js'
 import { checkedBundle, send, type HttpResponse } from './transport.js'
@@ -189,11 +189,4 @@ async function withTimeout(
     clearTimeout(timer)
     stopListening()
   }
-}
-
-/** Avoids `instanceof`, because under Jest the errors of Node.js come from another realm. */
-function reasonOf(error: unknown): string {
-  const { errors, message } = error as Partial<AggregateError>
-  // A host with several addresses, such as localhost, fails once for each.
-  return errors?.map(reasonOf).join(', ') ?? message ?? String(error)
 }

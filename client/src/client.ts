@@ -11,6 +11,7 @@ import {
 } from './arguments.js'
 import { millisecondsProblem } from './duration.js'
 import { fromEnvironment } from './environment.js'
+import { Heartbeat, type HeartbeatOptions } from './heartbeat.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
 import { LocalService } from './local-service.js'
@@ -63,10 +64,23 @@ export class Client {
    * it is aborted first
    */
   async register(service: ServiceDefinition, options: RegisterOptions = {}): Promise<Registration> {
-    const local = new LocalService(this.#agent, service, this.#warn)
-    this.#warnOnce(optionsProblem('register', options, ['signal']))
+    const local = new LocalService(this.#agent, service, this.#warn, options.health)
+    this.#warnOnce(optionsProblem('register', options, ['signal', 'health']))
     this.#warnOnce(definitionProblem(service))
     return register(local, options, this.#warn)
+  }
+
+  /**
+   * Reports to an existing TTL check, such as one that a config file declares, until the result is stopped. Returns at
+   * once, and waits in the background for the agent and the check.
+   * @throws TypeError if an argument is invalid
+   */
+  heartbeat(checkId: string, options: HeartbeatOptions = {}): Heartbeat {
+    // A misspelled `health` would report a failing application as healthy.
+    const problem = optionsProblem('heartbeat', options, ['interval', 'health', 'signal'])
+    if (problem !== undefined) throw new TypeError(problem)
+    this.#warnOnce(millisecondsProblem({ interval: options.interval }))
+    return new Heartbeat(this.#agent, checkId, options, this.#warn)
   }
 
   /**

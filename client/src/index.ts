@@ -1,6 +1,8 @@
 export { AgentError } from './agent-error.js'
 export { Client, type ClientOptions } from './client.js'
 export type { Duration } from './duration.js'
+export type { Health } from './health.js'
+export type { Heartbeat, HeartbeatOptions } from './heartbeat.js'
 export type { Instance } from './instance.js'
 export type { KeyValueEntry } from './key-entry.js'
 export type { KeyValues, ReadOptions, WriteOptions } from './key-values.js'

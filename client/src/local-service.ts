@@ -6,6 +6,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { AgentError } from './agent-error.js'
 import { pathPart, type Agent, type AgentRequestOptions } from './agent.js'
 import { toSeconds } from './duration.js'
+import { HealthProbe, isUnknownCheck, sendReport, type Health } from './health.js'
 import { pause } from './pause.js'
 import type { Warn } from './retries.js'
 import { serviceJson, type ServiceDefinition, type ServiceJson } from './service-definition.js'
@@ -56,12 +57,14 @@ export class LocalService {
   readonly #encodedId: string
   readonly #json: ServiceJson
   readonly #digest: string
+  /** Undefined unless the service has a TTL check. */
+  readonly #probe: HealthProbe | undefined
   #lastState: State = { owner: 'none' }
   /** The number of registrations since a renewal last had nothing to repair. */
   #writes = 0
 
-  /** @throws TypeError if the definition is invalid */
-  constructor(agent: Agent, definition: ServiceDefinition, warn: Warn) {
+  /** @throws TypeError if the definition or `health` is invalid */
+  constructor(agent: Agent, definition: ServiceDefinition, warn: Warn, health?: Health) {
     const text = JSON.stringify(serviceJson(definition))
     // A copy, because the caller may change its definition.
     this.#json = JSON.parse(text) as ServiceJson
@@ -71,6 +74,8 @@ export class LocalService {
     this.#agent = agent
     this.#warn = warn
     this.#encodedId = pathPart(this.id)
+    if (this.ttl !== undefined) this.#probe = new HealthProbe(`service:${this.id}`, health, warn)
+    else if (health !== undefined) throw new TypeError('"health" requires a service whose check has a "ttl"')
   }
 
   /** Cannot be aborted, because the agent could apply an aborted request after the deregistration. */
@@ -142,8 +147,7 @@ export class LocalService {
     try {
       await this.#heartbeat(signal)
     } catch (error) {
-      // For an unknown check, Consul 1.10 returns 500 and later versions return 404.
-      if (!(error instanceof AgentError) || (error.status !== 404 && error.status !== 500)) throw error
+      if (!(error instanceof AgentError) || !isUnknownCheck(error)) throw error
       // A sibling may have another kind of check.
       if (owner !== 'sibling') await this.register()
     }
@@ -169,8 +173,8 @@ export class LocalService {
   }
 
   async #heartbeat(signal?: AbortSignal): Promise<void> {
-    const request = { method: 'PUT', signal, isRepeatable: true } as const
-    if (this.ttl !== undefined) await this.#agent.request(`agent/check/pass/service:${this.#encodedId}`, request)
+    const report = await this.#probe?.run(signal)
+    if (report !== undefined) await sendReport(this.#agent, `service:${this.id}`, report, signal)
   }
 
   async #checks(): Promise<{ maintenance: CheckEntry | undefined; hasOthers: boolean }> {

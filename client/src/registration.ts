@@ -1,12 +1,15 @@
-import cluster from 'node:cluster'
 import { AgentError, withContext } from './agent-error.js'
+import type { Health } from './health.js'
 import type { LocalService } from './local-service.js'
 import { pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
+import { isDisconnected } from './worker.js'
 
 export interface RegisterOptions {
   /** Cancels the wait for the agent. A request in flight finishes first, and is then undone. */
   readonly signal?: AbortSignal
+  /** Decides the status of the service's `ttl` check before each heartbeat. Without it, the check passes. */
+  readonly health?: Health | undefined
 }
 
 /** The longest interval between renewals, in seconds. */
@@ -56,10 +59,6 @@ export async function register(service: LocalService, { signal }: RegisterOption
     }
   }
 }
-
-/** The event `disconnect` would come too late: it waits for the connections that the closed ports still have. */
-const isDisconnected = (): boolean =>
-  cluster.worker !== undefined && (cluster.worker.exitedAfterDisconnect || !cluster.worker.isConnected())
 
 /** Also retries after a denial, because an operator can restore the permission. */
 async function renewUntil(stopped: AbortSignal, service: LocalService, warn: Warn): Promise<void> {

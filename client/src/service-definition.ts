@@ -18,10 +18,10 @@ export interface ServiceDefinition {
 export interface CheckDefinition {
   /** The client sends heartbeats, and the check turns critical after this long without a heartbeat. At least 1 s. */
   readonly ttl?: Duration
-  /** A URL that the agent requests. */
+  /** A URL that the agent requests. With muster, a path such as `/health` means the service's address and port. */
   readonly http?: string
-  /** A `host:port` that the agent connects to. */
-  readonly tcp?: string
+  /** A `host:port` that the agent connects to. With muster, `true` means the service's address and port. */
+  readonly tcp?: string | true
   /** Required with `http` and `tcp`. */
   readonly interval?: Duration
   /** How long the agent waits for an `http` or `tcp` check. Defaults to 10 seconds. */

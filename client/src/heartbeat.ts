@@ -1,0 +1,101 @@
+import { AgentError, withContext } from './agent-error.js'
+import { pathPart, type Agent } from './agent.js'
+import { toSeconds, type Duration } from './duration.js'
+import { HealthProbe, isUnknownCheck, sendReport, type Health } from './health.js'
+import { onAbort } from './on-abort.js'
+import { pause } from './pause.js'
+import { Retries, type Warn } from './retries.js'
+import { isDisconnected } from './worker.js'
+
+export interface HeartbeatOptions {
+  /** The time between two heartbeats: at most a third of the check's `ttl`. Defaults to 1 second. */
+  readonly interval?: Duration | undefined
+  /** Decides the status before each heartbeat. Without it, the check passes. */
+  readonly health?: Health | undefined
+  /** Stops the heartbeats, as `stop()` does. */
+  readonly signal?: AbortSignal | undefined
+}
+
+const minIntervalSeconds = 0.01
+const maxIntervalSeconds = 24 * 3600
+
+/** Reports to a TTL check, and keeps the process running, until it is stopped. */
+export class Heartbeat implements AsyncDisposable {
+  readonly #agent: Agent
+  readonly #checkId: string
+  readonly #warn: Warn
+  readonly #stopped = new AbortController()
+  readonly #finished: Promise<void>
+
+  /** @throws TypeError if an argument is invalid */
+  constructor(agent: Agent, checkId: string, { interval = 1, health, signal }: HeartbeatOptions, warn: Warn) {
+    if (typeof checkId !== 'string') throw new TypeError('heartbeat requires the ID of a check, such as "service:web"')
+    pathPart(checkId)
+    const seconds = toSeconds('interval', interval)
+    if (!(seconds >= minIntervalSeconds && seconds <= maxIntervalSeconds))
+      throw new TypeError('"interval" must be between 10 milliseconds and 24 hours')
+    const probe = new HealthProbe(checkId, health, warn, seconds)
+    this.#agent = agent
+    this.#checkId = checkId
+    this.#warn = warn
+    const stop = (): void => {
+      this.#stopped.abort()
+    }
+    if (signal?.aborted === true) stop()
+    const stopListening = onAbort(signal, stop)
+    this.#finished = this.#run(probe, seconds * 1000).finally(stopListening)
+  }
+
+  /**
+   * Stops the heartbeats and marks the check critical. A failure is a warning, so that it never interrupts the
+   * application's shutdown.
+   */
+  stop(): Promise<void> {
+    this.#stopped.abort()
+    return this.#finished
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  /** Also retries after a denial, because an operator can grant the permission. */
+  async #run(probe: HealthProbe, intervalMs: number): Promise<void> {
+    const { signal } = this.#stopped
+    const retries = new Retries(error => {
+      this.#warn(withContext(`the heartbeat of ${this.#checkId} is waiting for ${awaitedAfter(error)}`, error))
+    })
+    // The caller may not have finished setting up what `health` uses.
+    await Promise.resolve()
+    while (!signal.aborted) {
+      // The other workers may still serve, so a disconnected worker leaves the status to them.
+      if (isDisconnected()) return
+      let nextAt = performance.now() + intervalMs
+      const report = await probe.run(signal)
+      try {
+        // Not aborted, because the agent could apply an aborted heartbeat after the final report.
+        if (report !== undefined) await sendReport(this.#agent, this.#checkId, report)
+        retries.succeeded()
+      } catch (error) {
+        if (!(error instanceof AgentError)) throw error
+        nextAt = performance.now() + Math.min(intervalMs, retries.failed(error))
+      }
+      await pause(Math.max(1, nextAt - performance.now()), signal)
+    }
+    await this.#reportStopped()
+  }
+
+  async #reportStopped(): Promise<void> {
+    try {
+      await sendReport(this.#agent, this.#checkId, { Status: 'critical', Output: 'the heartbeat was stopped' })
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error
+      this.#warn(withContext(`cannot mark ${this.#checkId} critical`, error))
+    }
+  }
+}
+
+function awaitedAfter(error: AgentError): string {
+  if (isUnknownCheck(error)) return 'a TTL check with that ID'
+  return error.status === 403 ? 'permission' : 'the agent'
+}

@@ -1,0 +1,136 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import type { Client } from '../../client/src/index.js'
+import { deferred } from '../../src/lib/async/deferred.js'
+import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { until } from '../support/until.js'
+import { recordingClient } from './recording-client.js'
+
+const declared = (id: string, ttl = '1h') => ({ service: { name: id, port: 80, check: { id, ttl } } })
+
+async function stateOf(agent: AgentProcess, id: string): Promise<string> {
+  const checks = (await (await agent.api('/v1/agent/checks')).json()) as Record<string, Record<string, string>>
+  return `${checks[id]?.Status}: ${checks[id]?.Output}`
+}
+
+const untilState = (agent: AgentProcess, id: string, state: string) =>
+  until(`${id} is ${state}`, async () => (await stateOf(agent, id)).startsWith(state))
+
+t.test('heartbeats report to a check that a file declares', async t => {
+  const agent = await startAgent(t, {
+    conf: Object.fromEntries([
+      ...['verdicts', 'signal'].map(id => [`${id}.json`, declared(id)] as const),
+      ['hanging.json', declared('hanging', '1s')] as const,
+    ]),
+  })
+  const { client, warnings } = recordingClient(agent.http)
+
+  await t.test('"health" decides the status, and stopping takes the instance out of the lookups', async t => {
+    let health = (): unknown => undefined
+    const heartbeat = client.heartbeat('verdicts', { interval: '20ms', health: () => health() })
+    const outcomes: readonly (readonly [() => unknown, string])[] = [
+      [() => undefined, 'passing'],
+      [() => Promise.reject(new Error('the database is down')), 'critical: the database is down'],
+      [() => 0, 'passing'],
+      [() => Promise.resolve(false), 'critical: "health" returned false'],
+      [() => JSON.parse(''), 'critical: Unexpected end of JSON input'],
+      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- plain JavaScript can
+      [() => Promise.reject(null), 'critical: null'],
+      [() => Promise.reject(new Error('x'.repeat(2 ** 20))), 'critical: xxx'],
+      [() => true, 'passing'],
+    ]
+    for (const [next, state] of outcomes) {
+      health = next
+      await untilState(agent, 'verdicts', state)
+    }
+    await until('the instance is served', async () => (await client.lookup('verdicts')).length === 1)
+    await heartbeat.stop()
+    t.equal(await stateOf(agent, 'verdicts'), 'critical: the heartbeat was stopped')
+    t.strictSame(await client.lookup('verdicts'), [])
+    t.strictSame(warnings, [])
+  })
+
+  await t.test('a signal stops the heartbeats without waiting for "health", whose late result is dropped', async t => {
+    const controller = new AbortController()
+    const late = deferred<boolean>()
+    let calls = 0
+    const health = () => (++calls === 1 ? true : late.promise)
+    const heartbeat = client.heartbeat('signal', { interval: '20ms', health, signal: controller.signal })
+    await until('"health" hangs', () => calls === 2)
+    controller.abort()
+    await untilState(agent, 'signal', 'critical: the heartbeat was stopped')
+    late.resolve(true)
+    await heartbeat.stop()
+    t.strictSame([await stateOf(agent, 'signal'), calls, warnings], ['critical: the heartbeat was stopped', 2, []])
+  })
+
+  await t.test('while "health" hangs the TTL expires, and a later call recovers', async t => {
+    let calls = 0
+    const health = () => (++calls === 2 ? new Promise(() => undefined) : true)
+    const heartbeat = client.heartbeat('hanging', { interval: '20ms', health })
+    t.teardown(() => heartbeat.stop())
+    await until('"health" hangs', () => calls === 2)
+    await untilState(agent, 'hanging', 'critical: TTL expired')
+    await untilState(agent, 'hanging', 'passing')
+    t.strictSame(warnings.splice(0), ['"health" has not returned within 5 s, so hanging gets no heartbeat'])
+  })
+
+  await t.test('"register" accepts the same "health"', async t => {
+    let isHealthy = false
+    const registration = await client.register({ name: 'api', check: { ttl: 1 } }, { health: () => isHealthy })
+    t.teardown(() => registration.deregister())
+    t.equal(await stateOf(agent, 'service:api'), 'critical: "health" returned false')
+    isHealthy = true
+    await untilState(agent, 'service:api', 'passing')
+    await t.rejects(client.register({ name: 'other' }, { health: () => true }), /requires .* "ttl"/)
+    t.strictSame(warnings, [])
+  })
+
+  await t.test('"register" accepts a relative check', async t => {
+    const registration = await client.register({ name: 'own', port: agent.http, check: { tcp: true, interval: 1 } })
+    t.teardown(() => registration.deregister())
+    t.ok(await untilState(agent, 'service:own', `passing: TCP connect 127.0.0.1:${agent.http}`))
+  })
+})
+
+t.test('a heartbeat waits for the agent and for its check, warns once about each, and registers nothing', async t => {
+  let agent = await startAgent(t)
+  await agent.stop()
+  const { client, warnings } = recordingClient(agent.http)
+  let calls = 0
+  const heartbeat = client.heartbeat('web', { interval: '20ms', health: () => calls++ })
+  await until('it has retried', () => calls > 3)
+  agent = await agent.restart()
+  await until('it has reached the agent', () => warnings.some(warning => warning.includes('a TTL check')))
+  calls = 0
+  await until('it has retried again', () => calls > 3)
+  t.equal(await (await agent.api('/v1/agent/services')).text(), '{}')
+  writeConf(path.join(agent.conf, 'web.json'), declared('web'))
+  await untilState(agent, 'web', 'passing')
+  t.equal(warnings.length, 2)
+  t.match(warnings.splice(0), [
+    /^the heartbeat of web is waiting for the agent: .*ECONNREFUSED/,
+    /^the heartbeat of web is waiting for a TTL check with that ID: /,
+  ])
+  fs.rmSync(path.join(agent.conf, 'web.json'))
+  await agent.stop()
+  await heartbeat.stop()
+  t.match(warnings.at(-1), /^cannot mark web critical: /)
+})
+
+t.test('a heartbeat rejects invalid arguments', async t => {
+  const { client } = recordingClient(1)
+  const cases: readonly (readonly [unknown, unknown, RegExp])[] = [
+    [undefined, {}, /requires the ID of a check/],
+    ['', {}, /not a valid name/],
+    ['web', { helth: () => false }, /no option "helth"/],
+    ['web', () => false, /only from an object/],
+    ['web', { health: false }, /"health" must be a function/],
+    ['web', { interval: 0 }, /between 10 milliseconds and 24 hours/],
+    ['web', { interval: NaN }, /between 10 milliseconds and 24 hours/],
+    ['web', { interval: 'soon' }, /must be a number of seconds/],
+  ]
+  for (const [id, options, error] of cases)
+    t.throws(() => client.heartbeat(...([id, options] as Parameters<Client['heartbeat']>)), error)
+})
