@@ -211,7 +211,6 @@ const sources: Readonly<Record<string, string>> = {
   'Client agents that receive cache updates from one server': 'cluster/client/views/view-hub maxStreams',
   '[Blocking queries](../sizing.md#when-there-are-too-many) that an agent forwards at once; one caller gets at most half':
     'http/limits/watch-limit maxWatches',
-  'Blocking queries that an agent forwards to a server of 0.4.0 or earlier': 'compat/http1-pool maxBlocking.shared',
   "Percentage of a server's JavaScript heap that open requests from other agents may use. Each request counts as its own size plus 10 KiB.":
     'cluster/rpc/server requestHeapPercent',
   'Services and nodes that a client agent caches for HTTP': 'cluster/client/views/views maxExact.views',
