@@ -63,7 +63,7 @@ export const endpointNotes = {
   '/v1/agent/check/deregister/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/join/*': 'a single server with no configured role becomes a client agent of the cluster that it joins',
   '/v1/agent/reload':
-    'an invalid file retains its last valid content and the other files are applied; the 500 response lists each error with its position',
+    'an invalid file retains its last valid version and the other files are applied; the 500 response lists each error with its position',
   '/v1/agent/token/*':
     '`?keep` (muster only) persists the token across restarts, unless `acl.enable_token_persistence` is false',
   '/v1/agent/metrics':

@@ -118,7 +118,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Reload the configuration',
       details:
-        'Waits for the result. An invalid file keeps its last good content and the rest is applied; a 500 response lists the errors and their positions.',
+        'Waits for the result. An invalid file keeps its last valid version and the rest is applied; a 500 response lists the errors and their positions.',
       parameters: {
         format:
           '`json` returns the changes and diagnostics as JSON. `AlreadyApplied` lists the automatic reloads of the last minute, each with `At`, `Changes` and `Settings`. The lower-case fields are deprecated.',
