@@ -3,7 +3,7 @@
 import path from 'node:path'
 
 /** The folders whose Markdown files are pages, besides those at the top of the repository. */
-export const pageFolders = ['docs', 'client', 'src', 'test']
+export const pageFolders = ['docs', 'bench', 'client', 'src', 'test']
 
 /**
  * The page that a Markdown file of the repository becomes: its path from the top of the site, with `.md`.

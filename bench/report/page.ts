@@ -48,7 +48,7 @@ ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'C
 
 ## muster alone
 
-The same run also measured muster by itself: starts, reloads, checks, watches, large clusters and overload. Those rows are in \`bench/results.md\` in the repository.
+The same run also measured muster by itself: starts, reloads, checks, watches, large clusters and overload. Those rows have [their own page](../bench/results.md).
 
 ${sizingSection(costs, sizes)}
 ## Growth
