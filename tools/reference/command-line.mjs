@@ -35,13 +35,16 @@ export function commandLinePage({ commands, tasks, similarNames, shared, usageOf
   return blocks(
     introduction,
     '## Commands by task',
-    tasks.map(task =>
-      commandTable(
-        task.title,
-        task.commands.map(({ name, summary }) => [name, summary]),
-      ),
+    '`muster help -all` prints the same list, with a summary of each command.',
+    table(
+      ['task', 'commands'],
+      tasks.map(task => [task.title, task.commands.map(({ name }) => commandLink(name)).join(', ')]),
     ),
-    commandTable('Similar names', similarNames),
+    '### Similar names',
+    table(
+      ['command', 'description'],
+      similarNames.map(([name, text]) => [commandLink(name), plain(text)]),
+    ),
     groups.map(group =>
       blocks(`## ${group.heading}`, !group.isNamed && acceptedBy(group, all), optionTable(group.options)),
     ),
@@ -105,14 +108,7 @@ function optionTable(options) {
   )
 }
 
-const commandTable = (title, rows) =>
-  blocks(
-    `### ${title}`,
-    table(
-      ['command', 'description'],
-      rows.map(([name, text]) => [toHeading(code(name), name), plain(text)]),
-    ),
-  )
+const commandLink = name => toHeading(code(name), name)
 
 /** @param earlier the commands of the same group that precede this one on the page */
 function section(level, entry, groups, earlier) {

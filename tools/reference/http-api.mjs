@@ -116,19 +116,20 @@ By default, a response reflects every write that was acknowledged before the req
 
 Each endpoint lists which of these parameters it supports.`,
     parameterTable({ ...filter, ...nodeMeta, ...near }),
-    pages.map(({ file, title, entries }) =>
-      blocks(
-        `## ${title}`,
-        table(
-          ['request', 'description'],
-          entries.map(entry => [
-            request(entry),
-            `[${entry.operation.summary}](${file}${anchor(entry.operation.summary)})`,
-          ]),
-        ),
-      ),
-    ),
+    '## Endpoints',
+    'Each path links to its first method, and its other methods follow on the same page.',
+    pages.map(pathIndex),
   )
+
+/** Lists the paths of a page in alphabetical order. */
+function pathIndex({ file, title, entries }) {
+  const paths = [...new Set(entries.map(({ path }) => path))].sort()
+  const linkTo = path => {
+    const { operation } = entries.find(entry => entry.path === path)
+    return `[${code(path)}](${file}${anchor(operation.summary)})`
+  }
+  return blocks(`### ${title}`, paths.map(linkTo).join(', '))
+}
 
 const parameterTable = parameters =>
   table(
