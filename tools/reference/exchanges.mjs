@@ -85,8 +85,16 @@ function requestText({ method = 'GET', path, body }) {
 function responseText(body) {
   if (body === undefined || body === '') return undefined
   return typeof body === 'string'
-    ? { language: 'text', text: realistic(body) }
-    : { language: 'json', text: realistic(formatJson(body)) }
+    ? { language: 'text', text: realistic(body), shape: body }
+    : { language: 'json', text: realistic(formatJson(body)), shape: shapeOf(body) }
+}
+
+/** Returns a string that is equal for two JSON values if they have the same fields and the same nesting. */
+function shapeOf(value) {
+  if (value === null || typeof value !== 'object') return ''
+  if (Array.isArray(value)) return `[${[...new Set(value.map(shapeOf))].join()}]`
+  const fields = Object.entries(value).map(([name, field]) => `${name}:${shapeOf(field)}`)
+  return `{${fields.sort().join()}}`
 }
 
 /** Replaces placeholders with sample numbers, IDs and times. */

@@ -142,20 +142,23 @@ function areaPage({ title, entries }, parameters, exchangeOf) {
   const duplicate = summaries.find((summary, at) => summaries.indexOf(summary) !== at)
   if (duplicate !== undefined)
     throw new Error(`two endpoints of the page "${title}" have the same summary: ${duplicate}`)
+  const exchanges = entries.map(({ endpoint, methods }) => exchangeOf(endpoint, methods[0]))
+  const firstSummaryWith = ({ example }) =>
+    summaries[exchanges.findIndex(other => other.example?.response?.shape === example?.response?.shape)]
   return blocks(
     `# ${title}`,
     'See the [API overview](../http-api.md) for authentication, errors and blocking queries.',
-    entries.map(entry => section(entry, parameters, exchangeOf)),
+    entries.map((entry, at) => section(entry, parameters, exchanges[at], firstSummaryWith(exchanges[at]))),
   )
 }
 
-function section({ methods, path, endpoint, operation }, groups, exchangeOf) {
+/** @param model the summary of the page's first endpoint whose example response has the same shape */
+function section({ methods, path, endpoint, operation }, groups, { example, errors }, model) {
   const { summary, details, body, parameters = {} } = operation
   const { waiting, cached, filter, nodeMeta, near } = groups
   const shared = { ...waiting, ...cached, ...filter, ...nodeMeta, ...near }
   const own = Object.fromEntries(Object.entries(parameters).filter(([name, text]) => shared[name] !== text))
   const features = sharedFeatures(path, endpoint, parameters, groups)
-  const { example, errors } = exchangeOf(endpoint, methods[0])
   if (parameters.index === waiting.index && example?.hasIndex === false)
     throw new Error(`${path} is documented as a blocking query, but its recorded response has no X-Consul-Index`)
   return blocks(
@@ -169,13 +172,21 @@ function section({ methods, path, endpoint, operation }, groups, exchangeOf) {
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),
     example && fenced('http', example.request),
-    example?.response && fenced(example.response.language, example.response.text),
+    example?.response && responseBlock(example.response, summary, model),
     errors.length > 0
       && table(
         ['status', 'meaning'],
         errors.map(([status, text]) => [String(status), code(text)]),
       ),
   )
+}
+
+/** A response with this many lines is shown only once on a page. */
+const longResponseLines = 6
+
+function responseBlock({ language, text }, summary, model) {
+  const isRepeated = model !== summary && text.split('\n').length >= longResponseLines
+  return isRepeated ? `The response has the same fields as that of [${model}](${anchor(model)}).` : fenced(language, text)
 }
 
 /**
