@@ -5,7 +5,7 @@ const introduction = `# Command line
 
 The same text is available from \`muster COMMAND -h\` and, if you installed a package, from \`man muster-COMMAND\`. Options start with one or two dashes and must come
 before the arguments. Give an option's value after \`=\` or as the next argument. The exit code is 0 on success, 1 on failure and 127 for an unknown
-command. Commands with other exit codes list them. Most commands accept the [options to reach an agent](#options-to-reach-an-agent), which their sections do not repeat.
+command. Commands with other exit codes list them. Many commands accept the [options to reach an agent](#options-to-reach-an-agent) and the [options \`-datacenter\` and \`-stale\`](#options-of-reading-from-servers), which their sections do not repeat. A command without a usage line takes no arguments.
 
 A boolean option accepts a value only after \`=\`, as in \`-wan=false\`. If an argument starts with a dash and is also the name of an option, write \`--\` before the first argument.
 
@@ -18,9 +18,6 @@ const manyCommands = 6
 
 /** A command that repeats this many options of an earlier command in its group refers to that command. */
 const manyOptions = 4
-
-/** The shared options that a command's section names. For the other ones, their own section lists the commands. */
-const namedInSections = ['datacenter', 'stale']
 
 /**
  * @param commands each command's name, summary and definition
@@ -59,7 +56,7 @@ export function commandLinePage({ commands, tasks, similarNames, shared, usageOf
 
 const groupOf = ({ name }) => name.split(' ')[0]
 
-const optionsOf = (flags, usageOf) => flags.map(flag => ({ name: flag.name, usage: usageOf(flag), help: flag.help }))
+const optionsOf = (flags, usageOf) => flags.map(flag => ({ name: flag.name, usage: usageOf(flag), help: flag.help, key: flag.key, isRepeatable: flag.repeatable === true }))
 
 const has = ({ options }, option) => options.some(({ usage, help }) => usage === option.usage && help === option.help)
 
@@ -70,7 +67,7 @@ function optionGroups(all, shared, usageOf) {
   const groups = shared.map(({ heading, flags }) => ({
     heading,
     options: optionsOf(flags, usageOf),
-    isNamed: flags.every(({ name }) => namedInSections.includes(name)),
+    isNamed: false,
   }))
   const others = { heading: 'Other shared options', options: [], isNamed: true }
   for (const option of all.flatMap(({ options }) => options)) {
@@ -98,15 +95,26 @@ const commandNames = (some, all) =>
     return `the ${code(group)} commands${missing.map(({ name }) => ` other than ${code(name)}`).join('')}`
   })
 
+const hasNoEffect = ({ help }) => help.includes('no effect')
+
 /** Options that have no effect for the same reason share a row. */
 function optionTable(options) {
-  const rows = options.map(({ usage, help }) => [code(usage), plain(help)])
-  const isIgnored = ([, help]) => help.includes('no effect')
-  return table(
-    ['option', 'description'],
-    [...rows.filter(row => !isIgnored(row)), ...mergedRows(rows.filter(isIgnored))],
-  )
+  const rowOf = ({ usage, help }) => [code(usage), plain(help)]
+  const effective = options.filter(option => !hasNoEffect(option))
+  return table(['option', 'description'], [...effective.map(rowOf), ...mergedRows(options.filter(hasNoEffect).map(rowOf))])
 }
+
+const setsKey = option => option.key !== undefined && !hasNoEffect(option)
+
+/** Lists the options of the agent that set a key, which the page of configuration keys describes. */
+const keyOptionTable = options =>
+  blocks(
+    'Each of the following options sets a [configuration key](configuration.md), where you find its meaning and its default.',
+    table(
+      ['option', 'key'],
+      options.map(({ usage, key, isRepeatable }) => [`${code(usage)}${isRepeatable ? ' (repeatable)' : ''}`, code(key)]),
+    ),
+  )
 
 const commandLink = name => toHeading(code(name), name)
 
@@ -116,7 +124,7 @@ function section(level, entry, groups, earlier) {
   const own = options.filter(option => !groups.some(group => has(group, option)))
   const model = earlier.find(other => own.filter(option => has(other, option)).length >= manyOptions)
   const repeated = own.filter(option => model !== undefined && has(model, option))
-  const described = own.filter(option => !repeated.includes(option))
+  const described = own.filter(option => !repeated.includes(option) && !setsKey(option))
   const named = groups
     .filter(group => group.isNamed || !hasAll(entry, group))
     .flatMap(group =>
@@ -125,10 +133,11 @@ function section(level, entry, groups, earlier) {
   const examples = command.examples.filter(example => !repeatsUsage(name, example))
   return blocks(
     `${level} ${name}`,
-    code(`muster ${command.usage}`),
+    ![name, `${name} [options]`].includes(command.usage) && code(`muster ${command.usage}`),
     plain(command.description),
     examples.length > 0 && fenced('sh', exampleLines(examples)),
     described.length > 0 && optionTable(described),
+    own.some(setsKey) && keyOptionTable(own.filter(setsKey)),
     model && `See ${toHeading(code(model.name), model.name)} for the options ${listed(repeated.map(flagName))}.`,
     named.length > 0 && `${own.length > 0 ? 'Also accepts' : 'Accepts'} ${listed(named)}.`,
     command.exits
@@ -141,10 +150,11 @@ function section(level, entry, groups, earlier) {
 
 const flagName = ({ name }) => code(`-${name}`)
 
-/** Whether an example says only what the usage line and the shared options say. */
+/** Whether an example says only what the heading and the options say. */
 const repeatsUsage = (name, [line, meaning]) =>
-  (line === `muster ${name}` && /^(?:all \w+)?$/.test(meaning))
-  || (line === `muster ${name} -format=json` && meaning === 'for scripts')
+  (line === `muster ${name}` && /^(?:all [\w ]+|a table|as text|list their names)?$/.test(meaning))
+  || /^by (?:name|(?:accessor )?ID prefix)$/.test(meaning)
+  || (line.startsWith(`muster ${name} -format=json`) && meaning === 'for scripts')
 
 /** Formats example commands with trailing comments, aligned unless a command is very long. */
 function exampleLines(examples) {
