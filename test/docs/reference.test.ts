@@ -119,7 +119,7 @@ t.test('every endpoint in the HTTP reference has an example, unless it is explic
   const sections = files
     .filter(name => name.startsWith('http/'))
     .flatMap(name => fs.readFileSync(path.join(folder, name), 'utf8').split(/^## /m).slice(1))
-  const bare = sections.filter(text => !text.includes('```http')).map(text => /`([^`]+)`/.exec(text)?.[1] ?? '')
+  const bare = sections.filter(text => !/```|The response has the same fields/.test(text)).map(text => /`([^`]+)`/.exec(text)?.[1] ?? '')
   t.strictSame(bare.sort(), withoutExample, 'test/conformance/cases/examples.json has the examples')
 })
 

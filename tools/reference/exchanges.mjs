@@ -11,6 +11,7 @@ const placeholders = [
   ['"<port serf_lan>"', '8301'],
   ['"<port server>"', '8300'],
   ['<port server>', '8300'],
+  ['<port stub-keys>', '8301'],
   ['<time>', '2026-03-02T09:41:07Z'],
   ['<version>', '1.10.0'],
   ['<hash>', 'c2bafcd1d81bd5b7'],
@@ -141,6 +142,15 @@ const malformedRequests = [
   /in URL and payload do not match$/,
 ]
 
+/** Errors with status 500 that say no more than the overview does about that status. */
+const invalidInputs = [
+  /no \w+ is set$|is missing the [\w ]+ field|Config\.\w+ is required$/,
+  /UUID must be 36|invalid UUID$|not a valid UUID$/,
+  /^No such ACL |^[Cc]annot find (?:token|policy|role|binding rule|auth method) /,
+]
+
+const isInvalidInput = (status, text) => status === 500 && invalidInputs.some(pattern => pattern.test(text))
+
 /** @param hasBody whether the request had a body, in which case a missing name is a required field of that body */
 const isMalformed = (status, text, hasBody) =>
   status === 400 && !(hasBody && text.startsWith('Missing ')) && malformedRequests.some(pattern => pattern.test(text))
@@ -153,13 +163,14 @@ function errorsOf(all) {
     && body !== ''
     && !/<any>| elements>/.test(body)
     && !commonErrors.test(body)
+    && !isInvalidInput(status, body)
     && !isMalformed(status, body, http.body !== undefined)
       ? [[status, shortened(realistic(body).replaceAll(/\s+/g, ' '))]]
       : [],
   )
   const kinds = new Map()
   for (const [status, text] of errors) {
-    const kind = `${status} ${text.replaceAll(/"[^"]*"|'[^']*'|\d+|=\w*/g, '')}`
+    const kind = `${status} ${text.replaceAll(/"[^"]*"|'[^']*'|\d+|=\w*|nothing|absent|(?<=invalid keys: |accessed: ).*/g, '')}`
     if (!kinds.has(kind)) kinds.set(kind, [status, text])
   }
   return [...kinds.values()].sort(([a], [b]) => a - b)

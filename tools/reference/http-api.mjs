@@ -65,7 +65,7 @@ const overview = (pages, { common, waiting, freshness, cached, filter, nodeMeta,
     `# HTTP API
 
 muster implements the HTTP API of Consul 1.10 through 1.22 and adds some endpoints; see the [differences](consul.md). This reference shows the responses of the default [\`consul_version\`](../coming-from-consul.md#choose-a-consul-version). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
-or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. The IDs, times and indexes in the examples will differ from yours.`,
+or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. An example shows only the response if its request is just the method and the path. The IDs, times and indexes in the examples will differ from yours.`,
     `## Common parameters
 
 Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
@@ -96,7 +96,7 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
         ['413', 'the body is too large'],
         [
           '500',
-          '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500',
+          '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500. Examples are a missing field in an ACL object, an ID that is not a UUID, and a reference to an ACL object that does not exist',
         ],
         ['503', 'the agent has not loaded its catalog yet'],
       ],
@@ -171,7 +171,7 @@ function section({ methods, path, endpoint, operation }, groups, { example, erro
       ...(body === undefined ? [] : [`- Body: ${body}`]),
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),
-    example && fenced('http', example.request),
+    example && !repeatsEndpoint(example, methods[0], path) && fenced('http', example.request),
     example?.response && responseBlock(example.response, summary, model),
     errors.length > 0
       && table(
@@ -180,6 +180,9 @@ function section({ methods, path, endpoint, operation }, groups, { example, erro
       ),
   )
 }
+
+/** Whether the request has only the method and the path, which the section has already shown. */
+const repeatsEndpoint = ({ request, response }, method, path) => response !== undefined && request === `${method} ${path}`
 
 /** A response with this many lines is shown only once on a page. */
 const longResponseLines = 6
