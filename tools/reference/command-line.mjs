@@ -77,13 +77,15 @@ function optionGroups(all, shared, usageOf) {
   return [...groups, others]
 }
 
-/** Says which commands accept all options of a group. */
+/** Says which commands accept all options of a group, with the shorter of the two possible lists. */
 function acceptedBy(group, all) {
   const accepting = all.filter(command => hasAll(command, group))
   const others = all.filter(command => !accepting.includes(command))
-  return accepting.length > others.length
-    ? `Every command accepts these options, except ${listed(commandNames(others, all))}.`
-    : `These options are accepted by ${listed(commandNames(accepting, all))}.`
+  const names = commandNames(accepting, all)
+  const exceptions = commandNames(others, all)
+  return exceptions.length < names.length
+    ? `Every command accepts these options, except ${listed(exceptions)}.`
+    : `These options are accepted by ${listed(names)}.`
 }
 
 /** Names some of the commands, and abbreviates a group of which at most one command is missing. */
@@ -91,7 +93,7 @@ const commandNames = (some, all) =>
   [...new Set(some.map(groupOf))].flatMap(group => {
     const members = some.filter(one => groupOf(one) === group)
     const missing = all.filter(one => groupOf(one) === group && !members.includes(one))
-    if (members.length <= 3 || missing.length > 1) return members.map(({ name }) => code(name))
+    if (members.length <= 2 || missing.length > 1) return members.map(({ name }) => code(name))
     return `the ${code(group)} commands${missing.map(({ name }) => ` other than ${code(name)}`).join('')}`
   })
 
@@ -109,7 +111,7 @@ const setsKey = option => option.key !== undefined && !hasNoEffect(option)
 /** Lists the options of the agent that set a key, which the page of configuration keys describes. */
 const keyOptionTable = options =>
   blocks(
-    'Each of the following options sets a [configuration key](configuration.md), where you find its meaning and its default.',
+    'Each of the following options sets a key. [Configuration keys](configuration.md) has the meaning and the default of each key.',
     table(
       ['option', 'key'],
       options.map(({ usage, key, isRepeatable }) => [`${code(usage)}${isRepeatable ? ' (repeatable)' : ''}`, code(key)]),

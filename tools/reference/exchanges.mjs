@@ -144,7 +144,7 @@ const malformedRequests = [
 
 /** Errors with status 500 that say no more than the overview does about that status. */
 const invalidInputs = [
-  /no \w+ is set$|is missing the [\w ]+ field|Config\.\w+ is required$/,
+  /no \w+ is set$|is missing the [\w ]+ field/,
   /UUID must be 36|invalid UUID$|not a valid UUID$/,
   /^No such ACL |^[Cc]annot find (?:token|policy|role|binding rule|auth method) /,
 ]

@@ -96,7 +96,7 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
         ['413', 'the body is too large'],
         [
           '500',
-          '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500. Examples are a missing field in an ACL object, an ID that is not a UUID, and a reference to an ACL object that does not exist',
+          '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500. Examples are a missing name in an ACL object, an ID that is not a UUID, and a reference to an ACL object that does not exist',
         ],
         ['503', 'the agent has not loaded its catalog yet'],
       ],
