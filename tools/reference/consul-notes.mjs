@@ -68,20 +68,17 @@ export const endpointNotes = {
     '`?keep` (muster only) persists the token across restarts, unless `acl.enable_token_persistence` is false',
   '/v1/agent/metrics':
     'the Prometheus format is always enabled; metrics with no Consul equivalent have their own names',
-  '/debug/pprof/profile': 'returns a V8 CPU profile (`.cpuprofile`) instead of a Go profile; requires `enable_debug`',
-  '/debug/pprof/heap': 'returns a V8 heap profile (`.heapprofile`); requires `enable_debug`',
-  '/debug/pprof/trace': 'returns V8 and Node.js trace events; requires `enable_debug`',
-  '/debug/pprof/goroutine': 'returns the number of active Node.js resources by type; requires `enable_debug`',
+  '/debug/pprof/profile': 'returns a V8 CPU profile (`.cpuprofile`) instead of a Go profile; like the other profiles, requires `enable_debug`',
+  '/debug/pprof/heap': 'returns a V8 heap profile (`.heapprofile`)',
+  '/debug/pprof/trace': 'returns V8 and Node.js trace events',
+  '/debug/pprof/goroutine': 'returns the number of active Node.js resources by type',
   '/v1/catalog/register':
     'if the node has a running agent, which will restore its own entries, `X-Muster-Warning` names that agent; 409 for a node that the servers declare; a node keeps its ID when a registration omits it; service and check IDs are case-sensitive',
   '/v1/catalog/deregister': 'same as `/v1/catalog/register`',
   '/v1/catalog/nodes':
     'nodes mirrored from Consul have an `Origin` field, here and in all other responses that contain nodes',
   '/v1/catalog/service/*':
-    'a blocking query on a service that does not exist yet wakes only for that service; the metadata `version` of the `consul` service is always `1.10.0`',
-  '/v1/catalog/node/*': 'a blocking query wakes only for changes to that node',
-  '/v1/catalog/node-services/*': 'a blocking query wakes only for changes to that node',
-  '/v1/health/node/*': 'a blocking query wakes only for changes to that node',
+    'the metadata `version` of the `consul` service is always `1.10.0`',
   '/v1/health/state/*':
     'checks include the time of their last status change (`StatusSince`) if it is known, here and in the other health endpoints',
   '/v1/health/service/*': 'same as `/v1/catalog/service/*`',
@@ -111,6 +108,7 @@ export const absentEndpoints = {
 /** Commands that Consul does not have. */
 export const ownCommands = [
   'plan',
+  'deploy',
   'ready',
   'services list',
   'services export',

@@ -6,9 +6,7 @@ import { anchor, blocks, code, mergedRows, table } from './markdown.mjs'
 const introduction = `# Differences from Consul
 
 muster supports the endpoints, commands and configuration keys of Consul 1.10 through 1.22. Where these releases contradict each other,
-[\`consul_version\`](../coming-from-consul.md#choose-a-consul-version) selects the behavior. See the references for the
-[HTTP API](http-api.md), the [command line](command-line.md), [configuration keys](configuration.md) and
-[services, checks and watches](declarations.md). This page lists the differences. Anything not listed here behaves as in Consul.
+[\`consul_version\`](../coming-from-consul.md#choose-a-consul-version) selects the behavior. This page lists the differences. Anything not listed here behaves as in Consul.
 
 **Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries), cluster peering, and the \`aws-iam\` auth method. Consul Enterprise keys (namespaces, partitions, segments, audit, read
 replicas) are accepted but have no effect. Requests that specify a namespace, a partition, a peer or a sameness group are rejected.
@@ -21,9 +19,7 @@ replicas) are accepted but have no effect. Requests that specify a namespace, a 
 
 **Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them. In the \`Definition\` of a catalog check, both ignore any unknown field, except that muster rejects its own \`Expect\` there.
 
-**Web proxies:** Consul follows \`HTTP_PROXY\`, \`HTTPS_PROXY\` and \`NO_PROXY\` in HTTP and gRPC checks and in most of its HTTP clients. muster [follows them](connections.md#web-proxies) only in HTTP checks, only with \`enable_proxy_for_checks\`, and not to a SOCKS proxy.
-
-**Software written for Consul** needs only the agent's address. [Platforms and versions](platforms.md) lists the supported programs. consul-k8s is not among them.`
+**Web proxies:** Consul follows \`HTTP_PROXY\`, \`HTTPS_PROXY\` and \`NO_PROXY\` in HTTP and gRPC checks and in most of its HTTP clients. muster [follows them](connections.md#web-proxies) only in HTTP checks, only with \`enable_proxy_for_checks\`, and not to a SOCKS proxy.`
 
 const blockingQueries = `## What ends a blocking query
 
