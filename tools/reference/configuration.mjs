@@ -104,22 +104,25 @@ const hasEffect = key => key['x-effect'] !== 'none' && key['x-alias-of'] === und
 
 /** Returns a table of keys, including nested ones. `live` adds a column for whether a reload applies the key. */
 const keyTable = (properties, { live = false } = {}) =>
-  table(['key', 'value', 'default', live ? 'applies' : '', 'description'], keyRows(properties, ''))
+  table(['key', 'value', 'default', live ? 'applies' : '', 'description'], keyRows(properties, '', live ? properties : {}))
 
-const keyRows = (properties, prefix) =>
+/** @param topLevel the keys that a nested key may refer to instead of repeating their rows */
+const keyRows = (properties, prefix, topLevel) =>
   Object.entries(properties)
     .filter(([, key]) => hasEffect(key))
     .flatMap(([name, key]) => {
       const full = `${prefix}${name}`
       const inner = key.items?.properties ?? key.additionalProperties?.properties
-      const inherited = inheritedKeys(key, properties.defaults)
+      const isLikeDefaults = properties.defaults !== undefined && name !== 'defaults'
+      const inherited = keysAlsoIn(key, isLikeDefaults ? properties.defaults.properties : topLevel)
+      const model = isLikeDefaults ? `keys of ${code(`${prefix}defaults`)}` : 'top-level keys, with the same meaning'
       const below = Object.entries(key.properties ?? inner ?? {}).filter(([child]) => !inherited.includes(child))
       const separator = key.properties ? '.' : key.items ? '[].' : '.NAME.'
       const deprecated = key['x-deprecated'] === undefined ? '' : ` Deprecated: ${key['x-deprecated']}.`
       const alsoAccepts =
         inherited.length === 0
           ? ''
-          : ` It accepts these keys of ${code(`${prefix}defaults`)}: ${listed(inherited.map(code))}.`
+          : ` It accepts these ${model}: ${listed(inherited.map(code))}.`
       const row = [
         code(documentedName(full)),
         valueOf(key),
@@ -127,16 +130,14 @@ const keyRows = (properties, prefix) =>
         key['x-reload'] ?? '',
         `${key.description ?? ''}${deprecated}${exampleOf(key)}${alsoAccepts}`,
       ]
-      return [row, ...keyRows(Object.fromEntries(below), `${full}${separator}`)]
+      return [row, ...keyRows(Object.fromEntries(below), `${full}${separator}`, topLevel)]
     })
 
-/** Returns the names of an object's keys whose rows would be the same as in the object `defaults` beside it. */
-function inheritedKeys(key, defaults) {
-  if (defaults?.properties === undefined || key === defaults) return []
-  const rowsOf = ({ properties }, name) => JSON.stringify(keyRows({ [name]: properties[name] }, ''))
-  return Object.keys(key.properties ?? {}).filter(
-    name =>
-      hasEffect(key.properties[name]) && name in defaults.properties && rowsOf(key, name) === rowsOf(defaults, name),
+/** Returns the names of an object's keys whose rows, apart from examples, would be the same as in `others`. */
+function keysAlsoIn({ properties = {} }, others) {
+  const rowsOf = (keys, name) => JSON.stringify(keyRows({ [name]: { ...keys[name], examples: undefined } }, '', {}))
+  return Object.keys(properties).filter(
+    name => hasEffect(properties[name]) && name in others && rowsOf(properties, name) === rowsOf(others, name),
   )
 }
 
