@@ -56,7 +56,14 @@ export function commandLinePage({ commands, tasks, similarNames, shared, usageOf
 
 const groupOf = ({ name }) => name.split(' ')[0]
 
-const optionsOf = (flags, usageOf) => flags.map(flag => ({ name: flag.name, usage: usageOf(flag), help: flag.help, key: flag.key, isRepeatable: flag.repeatable === true }))
+const optionsOf = (flags, usageOf) =>
+  flags.map(flag => ({
+    name: flag.name,
+    usage: usageOf(flag),
+    help: flag.help,
+    key: flag.key,
+    isRepeatable: flag.repeatable === true,
+  }))
 
 const has = ({ options }, option) => options.some(({ usage, help }) => usage === option.usage && help === option.help)
 
@@ -103,7 +110,10 @@ const hasNoEffect = ({ help }) => help.includes('no effect')
 function optionTable(options) {
   const rowOf = ({ usage, help }) => [code(usage), plain(help)]
   const effective = options.filter(option => !hasNoEffect(option))
-  return table(['option', 'description'], [...effective.map(rowOf), ...mergedRows(options.filter(hasNoEffect).map(rowOf))])
+  return table(
+    ['option', 'description'],
+    [...effective.map(rowOf), ...mergedRows(options.filter(hasNoEffect).map(rowOf))],
+  )
 }
 
 const setsKey = option => option.key !== undefined && !hasNoEffect(option)
@@ -114,7 +124,10 @@ const keyOptionTable = options =>
     'Each of the following options sets a key. [Configuration keys](configuration.md) has the meaning and the default of each key.',
     table(
       ['option', 'key'],
-      options.map(({ usage, key, isRepeatable }) => [`${code(usage)}${isRepeatable ? ' (repeatable)' : ''}`, code(key)]),
+      options.map(({ usage, key, isRepeatable }) => [
+        `${code(usage)}${isRepeatable ? ' (repeatable)' : ''}`,
+        code(key),
+      ]),
     ),
   )
 

@@ -104,7 +104,10 @@ const hasEffect = key => key['x-effect'] !== 'none' && key['x-alias-of'] === und
 
 /** Returns a table of keys, including nested ones. `live` adds a column for whether a reload applies the key. */
 const keyTable = (properties, { live = false } = {}) =>
-  table(['key', 'value', 'default', live ? 'applies' : '', 'description'], keyRows(properties, '', live ? properties : {}))
+  table(
+    ['key', 'value', 'default', live ? 'applies' : '', 'description'],
+    keyRows(properties, '', live ? properties : {}),
+  )
 
 /** @param topLevel the keys that a nested key may refer to instead of repeating their rows */
 const keyRows = (properties, prefix, topLevel) =>
@@ -119,10 +122,7 @@ const keyRows = (properties, prefix, topLevel) =>
       const below = Object.entries(key.properties ?? inner ?? {}).filter(([child]) => !inherited.includes(child))
       const separator = key.properties ? '.' : key.items ? '[].' : '.NAME.'
       const deprecated = key['x-deprecated'] === undefined ? '' : ` Deprecated: ${key['x-deprecated']}.`
-      const alsoAccepts =
-        inherited.length === 0
-          ? ''
-          : ` It accepts these ${model}: ${listed(inherited.map(code))}.`
+      const alsoAccepts = inherited.length === 0 ? '' : ` It accepts these ${model}: ${listed(inherited.map(code))}.`
       const row = [
         code(documentedName(full)),
         valueOf(key),

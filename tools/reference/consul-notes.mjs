@@ -68,7 +68,8 @@ export const endpointNotes = {
     '`?keep` (muster only) persists the token across restarts, unless `acl.enable_token_persistence` is false',
   '/v1/agent/metrics':
     'the Prometheus format is always enabled; metrics with no Consul equivalent have their own names',
-  '/debug/pprof/profile': 'returns a V8 CPU profile (`.cpuprofile`) instead of a Go profile; like the other profiles, requires `enable_debug`',
+  '/debug/pprof/profile':
+    'returns a V8 CPU profile (`.cpuprofile`) instead of a Go profile; like the other profiles, requires `enable_debug`',
   '/debug/pprof/heap': 'returns a V8 heap profile (`.heapprofile`)',
   '/debug/pprof/trace': 'returns V8 and Node.js trace events',
   '/debug/pprof/goroutine': 'returns the number of active Node.js resources by type',
@@ -77,8 +78,7 @@ export const endpointNotes = {
   '/v1/catalog/deregister': 'same as `/v1/catalog/register`',
   '/v1/catalog/nodes':
     'nodes mirrored from Consul have an `Origin` field, here and in all other responses that contain nodes',
-  '/v1/catalog/service/*':
-    'the metadata `version` of the `consul` service is always `1.10.0`',
+  '/v1/catalog/service/*': 'the metadata `version` of the `consul` service is always `1.10.0`',
   '/v1/health/state/*':
     'checks include the time of their last status change (`StatusSince`) if it is known, here and in the other health endpoints',
   '/v1/health/service/*': 'same as `/v1/catalog/service/*`',

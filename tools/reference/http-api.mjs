@@ -182,14 +182,17 @@ function section({ methods, path, endpoint, operation }, groups, { example, erro
 }
 
 /** Whether the request has only the method and the path, which the section has already shown. */
-const repeatsEndpoint = ({ request, response }, method, path) => response !== undefined && request === `${method} ${path}`
+const repeatsEndpoint = ({ request, response }, method, path) =>
+  response !== undefined && request === `${method} ${path}`
 
 /** A response with this many lines is shown only once on a page. */
 const longResponseLines = 6
 
 function responseBlock({ language, text }, summary, model) {
   const isRepeated = model !== summary && text.split('\n').length >= longResponseLines
-  return isRepeated ? `The response has the same fields as that of [${model}](${anchor(model)}).` : fenced(language, text)
+  return isRepeated
+    ? `The response has the same fields as that of [${model}](${anchor(model)}).`
+    : fenced(language, text)
 }
 
 /**
