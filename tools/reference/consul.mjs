@@ -6,7 +6,7 @@ import { anchor, blocks, code, mergedRows, table } from './markdown.mjs'
 const introduction = `# Differences from Consul
 
 muster supports the endpoints, commands and configuration keys of Consul 1.10 through 1.22. Where these releases contradict each other,
-[\`consul_version\`](../coming-from-consul.md#choose-a-consul-version) selects the behavior. This page lists the differences. Anything not listed here behaves as in Consul.
+[\`consul_version\`](../coming-from-consul.md#choose-a-consul-version) selects the behavior. Anything that this page does not list behaves as in Consul.
 
 **Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries), cluster peering, and the \`aws-iam\` auth method. Consul Enterprise keys (namespaces, partitions, segments, audit, read
 replicas) are accepted but have no effect. Requests that specify a namespace, a partition, a peer or a sameness group are rejected.
