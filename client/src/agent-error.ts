@@ -27,7 +27,7 @@ export function withContext(context: string, cause: AgentError): AgentError {
   return new AgentError(`${context}: ${message}`, status === undefined ? { cause } : { cause, status })
 }
 
-/** Describes any thrown value. Avoids `instanceof`, because under Jest the errors of Node.js come from another realm. */
+/** Describes any thrown value. Avoids `instanceof`, because under Jest, Node.js's errors come from another realm. */
 export function reasonOf(error: unknown): string {
   const { errors, message } = Object(error) as { readonly errors?: unknown; readonly message?: unknown }
   if (typeof message === 'string' && message !== '') return message

@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto'
 import { validateHeaderValue, type IncomingHttpHeaders } from 'node:http'
 import { parseAddress, type AgentAddress } from './address.js'
 import { AgentError, reasonOf } from './agent-error.js'
 import { onAbort } from './on-abort.js'
+import type { Background } from './pause.js'
 import { enqueue } from './request-queue.js'
 import { checkedBundle, send, type HttpResponse } from './transport.js'
 
@@ -9,7 +11,7 @@ import { checkedBundle, send, type HttpResponse } from './transport.js'
 const timeoutSeconds = 10
 
 /** Options for one HTTP request. */
-export interface AgentRequestOptions {
+export interface AgentRequestOptions extends Background {
   readonly method?: 'GET' | 'PUT' | 'DELETE'
   /** Query parameters. Undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | number | undefined>>
@@ -38,6 +40,8 @@ export interface AgentReply<Body> {
 
 /** The HTTP API of one agent. */
 export class Agent {
+  /** Equal for agents with the same address, token and CA, which therefore return the same responses. */
+  readonly identity: string
   readonly #address: AgentAddress
   readonly #headers: Record<string, string>
   readonly #ca: string | undefined
@@ -51,6 +55,14 @@ export class Agent {
       throw new TypeError('the agent address must not contain a user name or password')
     this.#ca = ca === undefined ? undefined : checkedBundle(ca)
     this.#headers = headersWith(token)
+    this.identity = createHash('sha256')
+      .update(JSON.stringify([this.label, token, ca]))
+      .digest('hex')
+  }
+
+  /** The address, for messages. */
+  get label(): string {
+    return this.#address.label
   }
 
   /**
@@ -78,7 +90,7 @@ export class Agent {
 
   /** @param elapsedMs returns how much of the timeout has passed */
   async #send(path: string, options: AgentRequestOptions, elapsedMs: () => number): Promise<HttpResponse> {
-    const { method = 'GET', query = {}, body, wait, isRepeatable = method === 'GET' } = options
+    const { method = 'GET', query = {}, body, wait, isBackground, isRepeatable = method === 'GET' } = options
     const url = new URL(`/v1/${path}`, this.#address.url)
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, String(value))
@@ -87,7 +99,7 @@ export class Agent {
     const seconds = wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1
     const { socketPath } = this.#address
     return withTimeout(seconds, elapsedMs, options.signal, signal =>
-      send(url, { method, headers: this.#headers, body, signal, isRepeatable, ca: this.#ca, socketPath }),
+      send(url, { method, headers: this.#headers, body, signal, isRepeatable, isBackground, ca: this.#ca, socketPath }),
     )
   }
 }
@@ -175,7 +187,8 @@ async function withTimeout(
   const check = (): void => {
     const remainingMs = seconds * 1000 - elapsedMs()
     if (remainingMs <= 0 || outer?.aborted === true) abort()
-    else timer = setTimeout(check, Math.ceil(remainingMs))
+    // The request's own socket decides whether the process may exit.
+    else timer = setTimeout(check, Math.ceil(remainingMs)).unref()
   }
   check()
   controller.signal.throwIfAborted()

@@ -1,10 +1,10 @@
 import type { Agent, AgentReply } from './agent.js'
-import { pause } from './pause.js'
+import { pause, type Background } from './pause.js'
 
 /** Minimum interval between requests, in milliseconds. Some agents respond even though nothing has changed. */
 const minIntervalMs = 50
 
-export interface BlockingOptions {
+export interface BlockingOptions extends Background {
   /** Maximum wait time, in seconds. */
   readonly wait: number
   readonly query?: Readonly<Record<string, string | undefined>>
@@ -29,14 +29,15 @@ export class BlockingQuery<Body> {
    * @throws AgentError
    */
   async next(signal?: AbortSignal): Promise<AgentReply<Body>> {
-    await pause(this.#notBefore - performance.now(), signal)
+    await pause(this.#notBefore - performance.now(), signal, this.#options)
     this.#notBefore = performance.now() + minIntervalMs
     const waitIndex = this.#index
     this.#index = 0
-    const { query, wait } = this.#options
+    const { query, wait, isBackground } = this.#options
     const reply = await this.#agent.request<Body>(this.#path, {
       query: { ...query, index: waitIndex },
       wait,
+      isBackground,
       signal,
     })
     // The index can go backward after a restore or if a different agent responds. Reset it, since the old one may never

@@ -1,5 +1,5 @@
 import { defaultAddress } from './address.js'
-import { Agent, pathPart } from './agent.js'
+import { Agent } from './agent.js'
 import {
   flagProblem,
   optionalString,
@@ -11,15 +11,18 @@ import {
 } from './arguments.js'
 import { millisecondsProblem } from './duration.js'
 import { fromEnvironment } from './environment.js'
+import { fetchService } from './fetch/fetch-service.js'
+import { serviceRequest, type FetchOptions } from './fetch/service-request.js'
+import { watchedServices } from './fetch/watched-services.js'
 import { Heartbeat, type HeartbeatOptions } from './heartbeat.js'
-import { usable, type HealthEntry, type Instance } from './instance.js'
+import type { Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
 import { LocalService } from './local-service.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import { register, type RegisterOptions, type Registration } from './registration.js'
 import type { Warn } from './retries.js'
 import { definitionProblem, type ServiceDefinition } from './service-definition.js'
-import { healthQuery, ServiceWatch, type ServiceOptions } from './service-watch.js'
+import { lookup, ServiceWatch, type ServiceOptions } from './service-watch.js'
 
 /** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
 export interface ClientOptions {
@@ -84,6 +87,17 @@ export class Client {
   }
 
   /**
+   * Sends a request to a healthy instance of the service that the URL's host names, as in `http://users/42`. Tries
+   * other instances while that is safe. Returns a response with any status, and does not follow redirects.
+   * @throws ServiceError if there is no healthy instance or no response; AgentError if the instances are unknown;
+   * TypeError if an argument is invalid; the signal's reason if it is aborted
+   */
+  async fetch(url: string | URL, options: FetchOptions = {}): Promise<Response> {
+    const request = await serviceRequest(url, options)
+    return fetchService(request, watchedServices.use(this.#agent, request.url.hostname, this.#warn))
+  }
+
+  /**
    * Returns the instances of a service that have no critical check, from old data if the servers are down. Does not
    * retry.
    * @throws AgentError if the agent rejects the request or does not respond; TypeError if an argument is invalid; the
@@ -92,13 +106,7 @@ export class Client {
   async lookup(name: string, options: ServiceOptions = {}): Promise<Instance[]> {
     const problem = serviceProblem('lookup', name, options)
     if (problem !== undefined) throw new TypeError(problem)
-    const request = {
-      query: healthQuery(options),
-      signal: options.signal,
-      queue: `lookups ${options.datacenter ?? ''}`,
-    }
-    const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, request)
-    return usable(body)
+    return lookup(this.#agent, name, options)
   }
 
   /** Watches the instances of a service. Iterate over the result with `for await`. */

@@ -4,7 +4,7 @@ import { pause } from './pause.js'
 import { onAbort } from './on-abort.js'
 import type { Warn } from './retries.js'
 
-/** Checks the application's own health. It fails by throwing, rejecting or returning `false`. Any other result passes. */
+/** Checks the application's health. It fails by throwing, rejecting or returning `false`. Any other result passes. */
 export type Health = () => unknown
 
 /** The body of `PUT /v1/agent/check/update/ID`. */

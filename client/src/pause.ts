@@ -3,9 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** Maximum retry delay, in milliseconds. */
 const maxDelayMs = 5000
 
+export interface Background {
+  /** Whether the process may exit while this work is waiting. */
+  readonly isBackground?: boolean | undefined
+}
+
 /** Waits for `ms` milliseconds or until the signal aborts. */
-export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
-  if (ms > 0 && signal?.aborted !== true) await sleep(ms, undefined, { signal }).catch(() => undefined)
+export async function pause(ms: number, signal?: AbortSignal, { isBackground }: Background = {}): Promise<void> {
+  if (ms > 0 && signal?.aborted !== true)
+    await sleep(ms, undefined, { signal, ref: isBackground !== true }).catch(() => undefined)
 }
 
 /**

@@ -3,6 +3,7 @@ import { pathPart, type Agent } from './agent.js'
 import { optionalString } from './arguments.js'
 import { BlockingQuery } from './blocking-query.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
+import type { Background } from './pause.js'
 import type { Warn } from './retries.js'
 import { wait, WatchLoop, type WatchEvents } from './watch-loop.js'
 
@@ -19,11 +20,18 @@ export interface ServiceOptions {
  * Lookups and watches allow stale reads, as DNS does. Doing so only after a failure would be too late: a client agent
  * caches a service only for reads that may use the cache.
  */
-export const healthQuery = ({ tag, datacenter }: ServiceOptions): Record<string, string | undefined> => ({
+const healthQuery = ({ tag, datacenter }: ServiceOptions): Record<string, string | undefined> => ({
   tag: optionalString(tag),
   dc: optionalString(datacenter),
   stale: '',
 })
+
+/** @throws AgentError; the signal's reason if it is aborted */
+export async function lookup(agent: Agent, name: string, options: ServiceOptions): Promise<Instance[]> {
+  const request = { query: healthQuery(options), signal: options.signal, queue: `lookups ${options.datacenter ?? ''}` }
+  const { body = [] } = await agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, request)
+  return usable(body)
+}
 
 /**
  * Watches the instances of a service while it is being iterated. Emits `stale` with the error when the agent stops
@@ -33,14 +41,16 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
   readonly #agent: Agent
   readonly #name: string
   readonly #options: ServiceOptions
+  readonly #background: Background
   readonly #loop: WatchLoop<Instance>
 
-  constructor(agent: Agent, name: string, options: ServiceOptions, warn: Warn) {
+  constructor(agent: Agent, name: string, options: ServiceOptions, warn: Warn, background: Background = {}) {
     super()
     this.#agent = agent
     this.#name = name
     this.#options = options
-    this.#loop = new WatchLoop(this, warn)
+    this.#background = background
+    this.#loop = new WatchLoop(this, warn, background)
   }
 
   /** The last known instances. Empty before the first response. */
@@ -60,7 +70,8 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Instance[], void, undefined> {
     const path = `health/service/${pathPart(this.#name)}`
-    const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, { wait, query: healthQuery(this.#options) })
+    const options = { wait, query: healthQuery(this.#options), isBackground: this.#background.isBackground }
+    const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, options)
     yield* this.#loop.run(query, usable, this.#options.signal)
   }
 }

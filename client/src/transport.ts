@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto'
-import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
-import https from 'node:https'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { backOff, pause } from './pause.js'
+import { backOff, pause, type Background } from './pause.js'
+import { createPools, mayHaveClosedIdle } from './pools.js'
 
-export interface HttpRequest {
+export interface HttpRequest extends Background {
   readonly method: string
   readonly headers: Readonly<Record<string, string>>
   readonly signal: AbortSignal
@@ -21,10 +21,7 @@ export interface HttpResponse {
   readonly text: string
 }
 
-// The global `fetch` has no control over its connections. These pools close idle ones, and let the process exit.
-const poolOptions = { keepAlive: true, timeout: 4000 }
-const plain = { module: http, agent: new http.Agent(poolOptions) }
-const secure = { module: https, agent: new https.Agent(poolOptions) }
+const poolFor = createPools()
 
 /** At its connection limit, an agent closes a connection that has been idle for a second. */
 const safeReuseMs = 500
@@ -57,7 +54,7 @@ export async function send(url: URL, request: HttpRequest): Promise<HttpResponse
     const message = await open(url, request)
     const response = { status: message.statusCode ?? 500, headers: message.headers, text: await text(message) }
     if (response.status !== 429 || !response.text.includes('too many concurrent connections')) return response
-    await pause(backOff(Math.min(failures, 3)), request.signal)
+    await pause(backOff(Math.min(failures, 3)), request.signal, request)
     if (request.signal.aborted) return response
   }
 }
@@ -67,8 +64,8 @@ export async function send(url: URL, request: HttpRequest): Promise<HttpResponse
  * repeatable request tries the next connection. Any other request avoids the connections that the agent may close.
  */
 function open(url: URL, request: HttpRequest): Promise<IncomingMessage> {
-  const { body, isRepeatable, ...rest } = request
-  const { module, agent } = url.protocol === 'https:' ? secure : plain
+  const { body, isRepeatable, isBackground, ...rest } = request
+  const { module, agent } = poolFor(url)
   const now = performance.now()
   if (!isRepeatable)
     for (const socket of Object.values(agent.freeSockets).flatMap(sockets => sockets ?? []))
@@ -80,10 +77,12 @@ function open(url: URL, request: HttpRequest): Promise<IncomingMessage> {
       hasResponse = true
       resolve(message)
     })
-    outgoing.on('socket', socket => usedAt.set(socket, now))
-    outgoing.on('error', (error: NodeJS.ErrnoException) => {
-      const wasClosed = outgoing.reusedSocket && ['ECONNRESET', 'ECONNABORTED', 'EPIPE'].includes(error.code ?? '')
-      if (wasClosed && isRepeatable && !hasResponse) resolve(open(url, request))
+    outgoing.on('socket', socket => {
+      usedAt.set(socket, now)
+      if (isBackground === true) socket.unref()
+    })
+    outgoing.on('error', error => {
+      if (mayHaveClosedIdle(outgoing, error) && isRepeatable && !hasResponse) resolve(open(url, request))
       else reject(error)
     })
     outgoing.end(body)

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events'
 import { AgentError, withContext } from './agent-error.js'
 import type { BlockingQuery } from './blocking-query.js'
-import { pause } from './pause.js'
+import { pause, type Background } from './pause.js'
 import { Retries, type Warn } from './retries.js'
 
 /** Blocking query wait time of a watch, in seconds. A hung agent is detected about a second after that. */
@@ -16,12 +16,14 @@ export interface WatchEvents {
 export class WatchLoop<Item> {
   readonly #events: EventEmitter<WatchEvents>
   readonly #warn: Warn
+  readonly #background: Background
   #items: readonly Item[] | undefined
   #stale = false
 
-  constructor(events: EventEmitter<WatchEvents>, warn: Warn) {
+  constructor(events: EventEmitter<WatchEvents>, warn: Warn, background: Background = {}) {
     this.#events = events
     this.#warn = warn
+    this.#background = background
   }
 
   get items(): readonly Item[] {
@@ -57,7 +59,7 @@ export class WatchLoop<Item> {
       } catch (error) {
         if (signal?.aborted === true) return
         if (!(error instanceof AgentError) || (error.refused && this.#items === undefined)) throw error
-        await pause(retries.failed(error), signal)
+        await pause(retries.failed(error), signal, this.#background)
         continue
       }
       const text = JSON.stringify(this.#items)

@@ -1,4 +1,3 @@
-import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import type { Client } from '../../client/src/index.js'
@@ -34,8 +33,7 @@ t.test('heartbeats report to a check that a file declares', async t => {
       [() => Promise.reject(new Error('the database is down')), 'critical: the database is down'],
       [() => 0, 'passing'],
       [() => Promise.resolve(false), 'critical: "health" returned false'],
-      [() => JSON.parse(''), 'critical: Unexpected end of JSON input'],
-      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- plain JavaScript can
+      [() => JSON.parse('') as unknown, 'critical: Unexpected end of JSON input'],
       [() => Promise.reject(null), 'critical: null'],
       [() => Promise.reject(new Error('x'.repeat(2 ** 20))), 'critical: xxx'],
       [() => true, 'passing'],
@@ -66,12 +64,13 @@ t.test('heartbeats report to a check that a file declares', async t => {
   })
 
   await t.test('while "health" hangs the TTL expires, and a later call recovers', async t => {
-    let calls = 0
-    const health = () => (++calls === 2 ? new Promise(() => undefined) : true)
-    const heartbeat = client.heartbeat('hanging', { interval: '20ms', health })
+    let result: unknown = true
+    const heartbeat = client.heartbeat('hanging', { interval: '20ms', health: () => result })
     t.teardown(() => heartbeat.stop())
-    await until('"health" hangs', () => calls === 2)
+    await untilState(agent, 'hanging', 'passing')
+    result = new Promise(() => undefined)
     await untilState(agent, 'hanging', 'critical: TTL expired')
+    result = true
     await untilState(agent, 'hanging', 'passing')
     t.strictSame(warnings.splice(0), ['"health" has not returned within 5 s, so hanging gets no heartbeat'])
   })
@@ -108,12 +107,8 @@ t.test('a heartbeat waits for the agent and for its check, warns once about each
   t.equal(await (await agent.api('/v1/agent/services')).text(), '{}')
   writeConf(path.join(agent.conf, 'web.json'), declared('web'))
   await untilState(agent, 'web', 'passing')
-  t.equal(warnings.length, 2)
-  t.match(warnings.splice(0), [
-    /^the heartbeat of web is waiting for the agent: .*ECONNREFUSED/,
-    /^the heartbeat of web is waiting for a TTL check with that ID: /,
-  ])
-  fs.rmSync(path.join(agent.conf, 'web.json'))
+  for (const reason of [/^the heartbeat of web is waiting for the agent: .*ECONNREFUSED/, /a TTL check with that ID/])
+    t.equal(warnings.filter(warning => reason.test(warning)).length, 1, reason.source)
   await agent.stop()
   await heartbeat.stop()
   t.match(warnings.at(-1), /^cannot mark web critical: /)

@@ -4,7 +4,6 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { withoutNodeOptions, startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
-import { startApiStub } from '../support/api-stub.js'
 import { run } from '../support/run.js'
 import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -13,8 +12,10 @@ import { startWebServer } from '../support/web-server.js'
 
 const readme = fs.readFileSync('client/README.md', 'utf8')
 const [setup = '', ...examples] = fencedBlocks(readme, 'ts').map(({ text }) => text)
+const names = ['fetch', 'heartbeat', 'startAgent', 'register', 'watch', 'pick', 'cas', 'prefix', 'lock']
 
 const commonJs = `import { Client, type KeyValueEntry } from 'muster-sd-client'
+export { startAgent } from 'muster-sd-client/testing'
 export const copy = (entry: KeyValueEntry) => new Client().kv.put('copy', entry.value)`
 
 /** Runs a program, and throws unless it exits with 0. */
@@ -35,15 +36,12 @@ async function install(t: Test): Promise<string> {
   t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
   for (const [i, example] of examples.entries())
     for (const extension of ['ts', 'js'])
-      fs.writeFileSync(
-        path.join(directory, `${i}.${extension}`),
-        example.includes('new Client') ? example : `${setup}\n${example}`,
-      )
+      fs.writeFileSync(path.join(directory, `${names[i]}.${extension}`), `${setup}\n${example}`)
   fs.writeFileSync(path.join(directory, 'common.cts'), commonJs)
   const types = ['--types', 'node', '--typeRoots', path.resolve('node_modules/@types')]
   const options = ['--noEmit', '--strict', '--target', 'es2023', '--module', 'node16', ...types, 'common.cts']
   const compiler = path.resolve('node_modules/typescript-7/bin/tsc')
-  await succeed(directory, process.execPath, compiler, ...options, ...examples.map((_, i) => `${i}.ts`))
+  await succeed(directory, process.execPath, compiler, ...options, ...names.map(name => `${name}.ts`))
   return directory
 }
 
@@ -51,10 +49,14 @@ async function install(t: Test): Promise<string> {
 function start(
   t: Test,
   directory: string,
-  example: number,
+  example: string,
   agent: AgentProcess,
 ): { child: ChildProcess; out: () => string; ended: Promise<number | null> } {
-  const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}`, PORT: '0' }
+  const env = {
+    CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}`,
+    PORT: '0',
+    PATH: `${path.resolve('bin')}:${process.env.PATH}`,
+  }
   const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory, env })
   let out = ''
   for (const stream of [child.stdout, child.stderr])
@@ -72,7 +74,7 @@ function start(
 }
 
 t.test("the examples in the client library's README compile and run against a real agent", async t => {
-  t.equal(examples.length, 8)
+  t.equal(examples.length, names.length)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
   let agent = await startAgent(t, { conf: { 'web.json': { service } } })
@@ -80,7 +82,7 @@ t.test("the examples in the client library's README compile and run against a re
 
   await t.test("the README's registration example waits for its agent, and deregisters on SIGTERM", async t => {
     await agent.stop()
-    const { child, out, ended } = start(t, directory, 0, agent)
+    const { child, out, ended } = start(t, directory, 'register', agent)
     await until('the wait is reported', () => /api is waiting for the agent: .*ECONNREFUSED/.test(out()))
     agent = await agent.restart()
     await until('the service is registered', () => out().includes('registered\n'))
@@ -92,11 +94,11 @@ t.test("the examples in the client library's README compile and run against a re
 
   await t.test('a registration ends when its worker is disconnected', async t => {
     const primary = `import cluster from 'node:cluster'
-      cluster.setupPrimary({ exec: '0.js' })
+      cluster.setupPrimary({ exec: 'register.js' })
       cluster.fork(), cluster.fork()
       process.once('SIGTERM', () => cluster.disconnect())`
-    fs.writeFileSync(path.join(directory, '99.js'), primary)
-    const { child, out, ended } = start(t, directory, 99, agent)
+    fs.writeFileSync(path.join(directory, 'primary.js'), primary)
+    const { child, out, ended } = start(t, directory, 'primary', agent)
     await until('both workers are registered', () => out().match(/registered/g)?.length === 2)
     child.kill('SIGTERM')
     await until('the service is gone', async () => (await agent.api('/v1/agent/service/api')).status === 404)
@@ -104,7 +106,7 @@ t.test("the examples in the client library's README compile and run against a re
   })
 
   await t.test("the README's service watch example survives a crash and restart of its agent", async t => {
-    const { out } = start(t, directory, 1, agent)
+    const { out } = start(t, directory, 'watch', agent)
     await until('the instance is shown', () => out().includes(`[ '127.0.0.1:${web.port}' ]`))
     await agent.stop('SIGKILL')
     await until('the disconnect is reported', () => out().includes('using the last known instances: GET '))
@@ -120,60 +122,61 @@ t.test("the examples in the client library's README compile and run against a re
     )
   })
 
-  await t.test("the README's HTTP request example reaches a service instance", async t => {
-    const { out, ended } = start(t, directory, 2, agent)
-    t.equal(await ended, 0, out())
-    t.equal(out(), 'ok\n')
+  await t.test("the README's examples call a service, pick an instance and start an agent", async t => {
+    const outputs = { fetch: '200 ok\n', pick: `127.0.0.1 ${web.port}\n`, startAgent: '[ 5432 ]\n' }
+    for (const [example, output] of Object.entries(outputs)) {
+      const { out, ended } = start(t, directory, example, agent)
+      t.strictSame([await ended, out()], [0, output])
+    }
   })
 
-  await t.test("the README's application serves a request, and deregisters on SIGTERM", async t => {
-    const { child, out, ended } = start(t, directory, 7, agent)
-    await until('the application is ready', () => out().includes('ready\n'))
-    const { Port } = (await (await agent.api('/v1/agent/service/shop')).json()) as { Port: number }
-    t.equal(await (await fetch(`http://127.0.0.1:${Port}/`)).text(), 'hello: ok')
+  await t.test("the README's heartbeat example passes its check until SIGTERM", async t => {
+    writeConf(path.join(agent.conf, 'api.json5'), fencedBlocks(readme, 'json5')[0]?.text)
+    const { child, out, ended } = start(t, directory, 'heartbeat', agent)
+    const check = async () => (await agent.api('/v1/health/checks/api')).text()
+    await until('the check passes', async () => (await check()).includes('"passing"'))
     child.kill('SIGTERM')
     t.equal(await ended, 0, out())
-    t.equal((await agent.api('/v1/agent/service/shop')).status, 404)
+    t.match(await check(), 'the heartbeat was stopped')
+  })
+
+  await t.test('a heartbeat ends without a report when its worker is disconnected', async t => {
+    const program = `import cluster from 'node:cluster'
+      import { Client } from 'muster-sd-client'
+      if (cluster.isPrimary) cluster.fork(), process.once('SIGTERM', () => cluster.disconnect())
+      else new Client().heartbeat('api-alive', { interval: '50ms' })`
+    fs.writeFileSync(path.join(directory, 'worker.js'), program)
+    const { child, out, ended } = start(t, directory, 'worker', agent)
+    const check = async () => (await agent.api('/v1/health/checks/api')).text()
+    await until('the check passes', async () => (await check()).includes('"passing"'))
+    child.kill('SIGTERM')
+    t.equal(await ended, 0, out())
+    t.notMatch(await check(), 'the heartbeat was stopped')
   })
 
   await t.test('require returns the same classes as import, or CommonJS for a loader such as Jest', async t => {
-    const load = "const { AgentError } = require('muster-sd-client')"
+    const load = "require('muster-sd-client/testing'); const { AgentError } = require('muster-sd-client')"
     const compare = `${load}; import('muster-sd-client').then(all => assert.equal(all.AgentError, AgentError))`
     await t.resolves(succeed(directory, process.execPath, '-e', compare))
     await t.resolves(succeed(directory, process.execPath, '--no-experimental-require-module', '-e', load))
   })
 
-  await t.test("the README's retry example tries another instance after a failure", async t => {
-    const broken = await startApiStub(t, { 'GET /': { status: 503 } })
-    // With the best priority, these are tried first. `fetch` throws for port 1 without connecting.
-    const services = [broken.port, 1].map(port => ({ id: `broken-${port}`, name: 'web', port, priority: 0 }))
-    writeConf(path.join(agent.conf, 'broken.json'), { services })
-    await until(
-      'web has three instances',
-      async () => ((await (await agent.api('/v1/health/service/web')).json()) as unknown[]).length === 3,
-    )
-    const { out, ended } = start(t, directory, 3, agent)
-    t.equal(await ended, 0, out())
-    t.equal(out(), 'ok\n')
-    t.strictSame(broken.requests, ['GET /'])
-  })
-
   await t.test("the README's KV example increments its counter on each run", async t => {
     for (const done of [1, 2]) {
-      const { out, ended } = start(t, directory, 4, agent)
+      const { out, ended } = start(t, directory, 'cas', agent)
       t.equal(await ended, 0, out())
       t.equal(out(), `${done} done\n`)
     }
   })
 
   await t.test("the README's prefix example lists, watches and deletes its key", async t => {
-    const { out, ended } = start(t, directory, 5, agent)
+    const { out, ended } = start(t, directory, 'prefix', agent)
     t.equal(await ended, 0, out())
     t.equal(out(), "[ 'app/color' ]\n[ 'app/color=blue' ]\n[]\n")
   })
 
   await t.test("the README's lock example exits when its lock is lost", async t => {
-    const { out, ended } = start(t, directory, 6, agent)
+    const { out, ended } = start(t, directory, 'lock', agent)
     await until('the lock is held', () => out().includes('working'))
     const [entry] = (await (await agent.api('/v1/kv/jobs/nightly')).json()) as [{ Session: string; Value: string }]
     t.equal(Buffer.from(entry.Value, 'base64').toString(), 'worker 1')

@@ -110,7 +110,7 @@ function exportLines(): readonly string[] {
     const members = body.matchAll(/^ {2}(?:(?:readonly|override|async|get) )*\*?(\w+|\[Symbol\.\w+\])[?(<:]/gm)
     return [...members].map(([, member]) => `${name}.${member}`)
   }
-  return [...read('index').matchAll(/^export (?:type )?{([^}]*)} from '\.\/(.*)\.js'/gm)]
+  return [...`${read('index')}${read('testing')}`.matchAll(/^export (?:type )?{([^}]*)} from '\.\/(.*)\.js'/gm)]
     .flatMap(([, names = '', file = '']) =>
       (names.match(/\b(?!type\b)\w+/g) ?? []).flatMap(name => [name, ...membersOf(file, name)]),
     )

@@ -19,6 +19,7 @@ export const recipesPage = 'docs/recipes.md'
 export const tutorials = {
   quickStart: ['README.md', 'Quick start'],
   firstService: ['docs/getting-started.md', 'Run your first service'],
+  nodeServices: ['docs/nodejs-services.md', 'Build and run the services'],
   loadBalancer: ['docs/load-balancer.md', 'Run HAProxy from the catalog'],
   cluster: ['docs/try-a-cluster.md', 'Start a cluster and break it'],
   declaredData: ['docs/declared-data.md', 'Try it'],
