@@ -2,6 +2,7 @@ import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
 import { applyDisplayLimit, omittedSummary } from './diagnostic-limit.js'
 import { expand, missingFlagFindings, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
+import { foreignFileError } from './foreign-file.js'
 import { formDiagnostics } from './form-diagnostics.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
@@ -99,12 +100,15 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
     name: path => dotted(originalPath(path)),
   }
   const blank = isBlankText(text, format)
-  const diagnostics = [
-    ...parsed.diagnostics,
-    ...findings.map(finding => diagnosticIn(locator, finding)),
-    ...(blank ? [emptyAt(file, text)] : []),
-    ...omittedSummary(file, { errors: hidden.errors + schema.hidden, warnings: hidden.warnings }),
-  ]
+  const foreign = schema.findings.length > 0 ? foreignFileError(file, value) : undefined
+  const diagnostics = foreign
+    ? [diagnosticIn(locator, foreign)]
+    : [
+        ...parsed.diagnostics,
+        ...findings.map(finding => diagnosticIn(locator, finding)),
+        ...(blank ? [emptyAt(file, text)] : []),
+        ...omittedSummary(file, { errors: hidden.errors + schema.hidden, warnings: hidden.warnings }),
+      ]
   return new ParsedContent({
     file,
     blank,

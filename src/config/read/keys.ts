@@ -15,6 +15,9 @@ const declaringLists: ReadonlySet<unknown> = new Set(['services', 'checks', 'wat
 /** Top-level keys that declare something; all others are agent settings. */
 export const declaringKeys: ReadonlySet<unknown> = new Set(['service', 'check', '$schema', ...declaringLists])
 
+/** The blocks whose keys are often written at the top level by mistake. */
+export const settingBlocks = ['dns_config', 'http_config', 'ports', 'telemetry', 'limits', 'ui_config', 'addresses']
+
 /** Looks up a key case-insensitively, as Consul does. An exact match costs a single lookup. */
 export function findKey(node: KeyNode, name: string): { readonly name: string; readonly node: KeyNode } | undefined {
   if (node.keys === undefined) return undefined

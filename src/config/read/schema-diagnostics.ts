@@ -7,7 +7,7 @@ import { validateConfig, type SchemaError } from '../../generated/validators.js'
 import { maxShown } from './diagnostic-limit.js'
 import { alternatives, describe, quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { unsupportedKey } from './unsupported-keys.js'
-import { findKey, nodeAt, partOf, valueAt, type Path } from './keys.js'
+import { findKey, nodeAt, partOf, settingBlocks, valueAt, type Path } from './keys.js'
 import { durationHint, typeHint } from './value-hints.js'
 
 export interface SchemaDiagnostics {
@@ -204,11 +204,7 @@ function spellingHint(key: string, node: KeyNode | undefined, parent: Fields): s
 /** Returns a hint if an unknown key would be valid in another block. */
 function otherBlockHint(key: string, path: Path, value: unknown): string | undefined {
   const lower = key.toLowerCase()
-  const blocks = [
-    ...(path.length === 0
-      ? [['dns_config'], ['http_config'], ['ports'], ['telemetry'], ['limits'], ['ui_config'], ['addresses']]
-      : [[]]),
-  ]
+  const blocks = path.length === 0 ? settingBlocks.map(name => [name]) : [[]]
   const having = blocks.filter(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
   // `http` is a key of both `ports` and `addresses`.
   const block = having.find(candidate => nodeAt([...candidate, lower])?.types.includes(typeof value)) ?? having[0]
