@@ -98,7 +98,7 @@ const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts
 
 /** For the problems that concern a whole file or directory, by their `kind`. */
 const wholeFileTexts: ReadonlyMap<string, string> = new Map([
-  ['emptied-file', 'is empty, so its previous content runs'],
+  ['emptied-file', 'is empty, so its last valid version runs'],
   ['settings-retained', 'is missing, so its previous settings run'],
   ['file-held', 'is held back by an error in other settings'],
   ['removal-held', 'delays the removal of definitions'],

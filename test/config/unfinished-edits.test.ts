@@ -130,7 +130,7 @@ t.test("a file that conflicts with another file's previous content names that fi
   for (const content of ['', '{']) {
     const conf = watchedConf(t, { 'a.json': web })
     const load = conf.change({ 'a.json': content, 'b.json': web })
-    t.match(load.files[1]?.diagnostics, [{ code: 'duplicate-id', hint: /previous content of .*a\.json/ }])
+    t.match(load.files[1]?.diagnostics, [{ code: 'duplicate-id', hint: /last valid version of .*a\.json/ }])
     t.strictSame(states(conf.change({ 'a.json': undefined })), ['b.json applied'])
   }
 })

@@ -11,7 +11,7 @@ export const configurationTexts = {
     noneIn: (paths: string) => `Add a file to ${paths}; it takes effect immediately.`,
     states: {
       'applied': 'applied',
-      'last-good': 'invalid; its last good version is in effect',
+      'last-good': 'invalid; its last valid version is in effect',
       'refused': 'invalid; not applied',
     },
     heldBack: 'held back by an error in other settings',

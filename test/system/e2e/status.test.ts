@@ -19,7 +19,7 @@ t.test('the status of a single server follows files that are emptied, misnamed o
   const expectFine = () => expect(0, /the only server is healthy.*every agent runs what its files say\nServices/s)
   await expectFine()
   fs.truncateSync(file('web.json'))
-  await expect(2, /web\.json is empty, so its previous content runs/)
+  await expect(2, /web\.json is empty, so its last valid version runs/)
   fs.writeFileSync(file('web.json'), JSON.stringify(web))
   await expectFine()
 

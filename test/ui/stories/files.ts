@@ -26,7 +26,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   writeConf(file, declaration('nmae'))
   await page.getByRole('link', { name: /web3\.json:3.*Did you mean "name"/ }).click()
   t.equal(await page.locator('.lines mark').first().textContent(), 'nmae', 'the misspelled key is marked')
-  t.match(await page.locator('.source h2').textContent(), /its last good version is in effect/)
+  t.match(await page.locator('.source h2').textContent(), /its last valid version is in effect/)
   writeConf(file, declaration('name'))
   await page.locator('.lines mark').waitFor({ state: 'detached' })
 

@@ -17,7 +17,7 @@ export function conflictDiagnostics(resolved: ResolvedConflicts, rules: CombineR
   return [...found, ...others].map(({ diagnostic }) => {
     const other = diagnostic.other?.file ?? ''
     if (!outdated.has(other)) return diagnostic
-    return { ...diagnostic, hint: `the previous content of ${other} still runs; fix or remove that file` }
+    return { ...diagnostic, hint: `the last valid version of ${other} still runs; fix or remove that file` }
   })
 }
 
