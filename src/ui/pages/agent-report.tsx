@@ -12,8 +12,8 @@ const { agentReport: words } = texts
 
 const refreshMs = 5000
 
-/** Polls the reports of one agent, or of all agents that have an instance of a service. */
-export const useReports = (selection: { readonly node: string } | { readonly service: string }): Live<FleetJson> =>
+/** Polls the reports of one agent, of the agents that have an instance of a service, or by default of all agents. */
+export const useReports = (selection?: { readonly node: string } | { readonly service: string }): Live<FleetJson> =>
   useData<FleetJson>(withQuery('/v1/status/fleet', { ...selection, dc: datacenter.value }), '', refreshMs)
 
 /** False for an external or a mirrored node. */

@@ -47,7 +47,7 @@ const reportedProblem = ({ Severity, Message, Nodes, Since }: AgentGroupJson): P
   title: Message,
   detail: overview.reportedBy(overview.agents(Nodes)),
   since: Since,
-  // The list of nodes does not show problems, so the link opens one node that has this problem.
+  // The list of nodes shows only the worst problem of each, so the link opens one node that has this problem.
   link: linkToNodes(Nodes.slice(0, 1)),
 })
 

@@ -4,7 +4,7 @@ import type { Test } from 'tap'
 import { startAgent, writeConf } from '../../support/agent-process.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { until } from '../../support/until.js'
-import { accessibilityViolations, screenshot, visit } from '../support/browser.js'
+import { accessibilityViolations, screenshot, visit, type Visit } from '../support/browser.js'
 
 /** A server's UI shows another machine's broken file, a service that is down, and maintenance with its reason. */
 export async function fleet(t: Test, browser: Browser): Promise<void> {
@@ -24,6 +24,9 @@ export async function fleet(t: Test, browser: Browser): Promise<void> {
   await page.getByText('1 agent does not run what its files say').waitFor()
   t.equal(await page.getByRole('link', { name: /payments/ }).count(), 1, 'a service has one row')
 
+  await nodeList(t, { page, errors, go })
+
+  await go('#/')
   await invalid.dispatchEvent('click')
   const report = /Revision4f2a91c in .*shop\.json:1 is invalid.*run this on web-17: muster doctor/
   await page.getByRole('region', { name: 'Agent' }).filter({ hasText: report }).waitFor()
@@ -65,4 +68,19 @@ export async function fleet(t: Test, browser: Browser): Promise<void> {
   await page.getByLabel('Until').fill('2020-01-01T00:00')
   await page.getByText('No changes that you may read match.').waitFor()
   t.strictSame(errors, [])
+}
+
+/** The node with the invalid file is critical, although its checks pass. */
+async function nodeList(t: Test, { page, go }: Visit): Promise<void> {
+  await go('#/nodes')
+  const row = page.getByRole('link', {
+    name: /^critical web-17 1 check: passing .*1 problem shop\.json:1 is invalid/,
+  })
+  await row.waitFor()
+  t.strictSame(await accessibilityViolations(page), [], 'the list of nodes')
+  await screenshot(page, 'nodes-problems')
+  await page.setViewportSize({ width: 375, height: 700 })
+  await page.getByRole('link', { name: /^critical web-17 1 check: passing 1 problem / }).waitFor()
+  await screenshot(page, 'nodes-problems-narrow')
+  await page.setViewportSize({ width: 1280, height: 860 })
 }
