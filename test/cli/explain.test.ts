@@ -1,6 +1,8 @@
 import t from 'tap'
 import type { DnsExplanation } from '../../src/cli/explain/explanation.js'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { coloredParts, withoutColors } from '../support/colors.js'
+import { commandLine } from '../support/command-line.js'
 import { dig } from '../support/dig.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
@@ -82,6 +84,11 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
     out,
     /^db.service.test is in DNS: 3 of 6 instances\n\ndb1 on n1 at 10.0.0.1:5432 is in DNS\n +Declared: +conf\/db.json:\d+\n +Synced: +yes/,
   )
+  const colored = await commandLine(['explain', 'db'], { port: agent.http, color: true })
+  const isIn = 'green: is in DNS'
+  const isNotIn = 'red: is not in DNS'
+  t.strictSame(coloredParts(colored.out), [isIn, isIn, isIn, isNotIn, isNotIn, isNotIn, isIn])
+  t.equal(withoutColors(colored.out).replaceAll(/for \d+s/g, ''), out.replaceAll(/for \d+s/g, ''))
   t.match(out, /Tag checks: +primary is passing for \d+s: HTTP GET/)
   t.match(out, /Priority: +2\n.*\n +Names: +db.service.test \(SRV only.*\n +backup.eu.db.service.test\n/)
   t.match(out, /db6 on outside .*\n +Declared: +unknown \(no agent declares it.*\n +Synced: +unknown/)

@@ -3,8 +3,10 @@ import { renderText, styled } from '../../src/cli/output/style.js'
 import { printable, printableLines } from '../../src/lib/text/printable.js'
 import { withoutNodeOptions, program } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
+import { coloredParts } from '../support/colors.js'
 import { musterProcess as muster } from '../support/muster.js'
 import { run } from '../support/run.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** Clears the screen, forges a line, and reorders what follows. */
 const evil = 'evil\u001b[2J\nforged\u009b31m\u202e\u007f'
@@ -105,6 +107,20 @@ t.test('kv get writes a value unchanged to a pipe, and escaped to a terminal', a
     (await run(command, args, { env })).out.replaceAll('\r\n', '\n'),
     'evil\\u001b[2J\nforged\\u009b31m\\u202e\\u007f\n',
   )
+})
+
+t.test('validate colors its verdicts only on a stream that is a terminal, and never text from a file', async t => {
+  const cwd = temporaryDirectory(t, { 'a.json': '{ "\\u001b[31mx\\u001b[0m": 1 }', 'b.json': '' })
+  const colors = async (rest: string, variables = '') => {
+    const line = `env -u NO_COLOR TERM=xterm ${variables} ${process.execPath} ${program} validate ${rest}`
+    const [command, args] = withoutNodeOptions('script', ['-qec', line, '/dev/null'])
+    return coloredParts((await run(command, args, { cwd })).out)
+  }
+  const warning = ['yellow: warning', 'yellow: 1 warning']
+  t.strictSame(await colors('a.json'), ['red: error', 'red: 1 error'])
+  t.strictSame(await colors('b.json | cat'), warning)
+  t.strictSame(await colors('b.json 2> log; cat log'), ['green: Configuration is valid!'])
+  t.strictSame(await colors('b.json', 'NO_COLOR=1'), [])
 })
 
 t.test("CLI output escapes control characters but preserves Unicode text and the CLI's own colors", async t => {

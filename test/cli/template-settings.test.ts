@@ -28,6 +28,7 @@ function configured(t: Test, files: Readonly<Record<string, string | Buffer>>, e
     env,
     cwd: directory,
     color: false,
+    errColor: false,
     width: undefined,
     interrupted: new AbortController().signal,
   }

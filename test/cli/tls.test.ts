@@ -23,6 +23,7 @@ function commandLine(cwd: string) {
       env: { HOME: '/', ...env },
       cwd,
       color: false,
+      errColor: false,
       width: undefined,
       interrupted: new AbortController().signal,
     })

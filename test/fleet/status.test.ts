@@ -2,8 +2,10 @@ import fs from 'node:fs'
 import t from 'tap'
 import { deregister, memberLeft, memberRestarting, membersFailed, register } from '../../src/catalog/index.js'
 import { statusLines } from '../../src/cli/status/lines.js'
+import { painter, renderText } from '../../src/cli/output/style.js'
 import { hours } from '../../src/lib/time/duration.js'
 import { callerAllowed } from '../support/caller.js'
+import { coloredParts, withoutColors } from '../support/colors.js'
 import { idOf, newFleet } from './support.js'
 
 t.test('the status names what is wrong, with one line for equal problems', async t => {
@@ -51,6 +53,34 @@ t.test('the status always notes that an agent has more problems than it lists', 
     Array.from({ length: 50 }, (_, i) => ({ code: 'advisory-failing', subject: `check "c${i}"` })),
   )
   t.match(statusLines(await status()), /web1 +warning: it has more problems than a report holds\nServices/)
+})
+
+t.test('on a terminal, each verdict of the status has a color, and the layout is the same', async t => {
+  const { catalog, clock, responses, join, report, instance, status } = await newFleet(t)
+  const colors = async (): Promise<readonly string[]> => {
+    const current = await status()
+    const lines = (width: number, color: boolean): string =>
+      renderText(statusLines(current, width, false, painter(color)))
+    t.equal(withoutColors(lines(50, true)), lines(50, false))
+    return coloredParts(lines(Infinity, true))
+  }
+  await instance('x', 'fine', 'passing')
+  t.match(await colors(), [/^green: 3 of 3/, /^green: 3 alive/, /^green: every agent/, /^green: all are healthy/])
+  await join('web1')
+  t.match(await colors(), [/^green: 3 of 3/, /^yellow: 4 alive/, /^yellow: .* 1 is unknown/, /^green: all/])
+  report('web1', [{ subject: '\u001b[32ma\u001b[0m' }, { code: 'disk-nearly-full' }])
+  await catalog.execute(membersFailed([idOf('s3')], hours(1), clock.now()))
+  responses.delete(idOf('s3'))
+  await instance('x', 'pay', 'critical')
+  await instance('x', 'cart', 'warning')
+  t.match(await colors(), [
+    /^red: 2 of 3/,
+    /^red: 3 alive, 1 failed/,
+    /^red: 1 agent does not run/,
+    /^yellow: on 1 agent/,
+    /^red: pay /,
+    /^yellow: cart /,
+  ])
 })
 
 t.test('the example in the manual is the output for such a fleet', async t => {

@@ -15,6 +15,8 @@ export async function commandLine(
     readonly cwd?: string
     /** The width of the terminal. By default, the output goes to a pipe. */
     readonly width?: number
+    /** Whether both streams may use color. */
+    readonly color?: boolean
     readonly env?: Readonly<Record<string, string | undefined>>
   } = {},
 ): Promise<RunResult> {
@@ -31,7 +33,8 @@ export async function commandLine(
     stdin: Readable.from([Buffer.from(options.input ?? '')]),
     env: { HOME: '/', MUSTER_HTTP_ADDR: port === undefined ? '' : `127.0.0.1:${port}`, ...options.env },
     cwd: options.cwd ?? '/',
-    color: false,
+    color: options.color === true,
+    errColor: options.color === true,
     width: options.width,
     interrupted: new AbortController().signal,
   })

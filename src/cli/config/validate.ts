@@ -15,6 +15,7 @@ import {
 } from '../../config/index.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
+import { painter, severityPainter, type Paint } from '../output/style.js'
 import { userFlag } from './agent-user.js'
 import { allDiagnostics } from './all-diagnostics.js'
 import { expansionOf } from './expansion.js'
@@ -95,11 +96,12 @@ export const command: CliCommand = {
     // -quiet if the files are valid.
     const silent = reportFormat === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))
     if (!silent) {
-      const text = report(reportFormat, { diagnostics, files, sourceOf })
+      const text = report(reportFormat, { diagnostics, files, sourceOf, highlight: severityPainter(io.errColor) })
       if (reportFormat === 'text') io.err(text)
       else io.out(text)
     }
-    if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet')) io.out(configurations.map(validLine).join(''))
+    if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet'))
+      io.out(configurations.map(one => validLine(one, painter(io.color))).join(''))
     return valid ? 0 : 1
   },
 }
@@ -113,10 +115,10 @@ interface Configuration {
   readonly validation: Validation
 }
 
-function validLine({ own, validation: { files, services, checks, templates } }: Configuration): string {
+function validLine({ own, validation: { files, services, checks, templates } }: Configuration, paint: Paint): string {
   const counts = [count(files.length, 'file'), count(services, 'service'), count(checks, 'check')]
   if (templates.length > 0) counts.push(count(templates.length, 'template'))
-  return `Configuration is valid! ${own === '' ? '' : `${printable(own)}: `}${counts.join(', ')}.\n`
+  return `${paint('green', 'Configuration is valid!')} ${own === '' ? '' : `${printable(own)}: `}${counts.join(', ')}.\n`
 }
 
 const stdinName = '<stdin>'

@@ -12,6 +12,7 @@ import {
   report,
   validatePaths,
   type Diagnostic,
+  type Highlight,
   type Host,
   type PlanTarget,
 } from '../../config/index.js'
@@ -101,7 +102,7 @@ export class Checkout {
   }
 
   /** Returns the report of `validate -strict -each`, or undefined if every host is valid. */
-  async validate(): Promise<string | undefined> {
+  async validate(highlight: Highlight): Promise<string | undefined> {
     const files = new Set<string>()
     const validated = []
     for (const host of this.hosts) {
@@ -115,7 +116,10 @@ export class Checkout {
     const original = (text: string): string => text.replaceAll(this.#localTarget, () => `${this.#deps.target}/`)
     const written = diagnostics.map(diagnostic => withOriginalColumn(diagnostic, original))
     const sourceOf = (file: string): string => original(tryReadFile(file) ?? '')
-    return report('text', { diagnostics: written, files: [...files], sourceOf }).replaceAll(this.#root + path.sep, '')
+    return report('text', { diagnostics: written, files: [...files], sourceOf, highlight }).replaceAll(
+      this.#root + path.sep,
+      '',
+    )
   }
 
   /** Compares each host with its own base, which is a commit ID or undefined. */

@@ -13,6 +13,7 @@ import { shortCommit } from '../../model/revision.js'
 import { trapStopSignals } from '../lock/stop-signals.js'
 import { errorLines } from '../output/error-lines.js'
 import { printJson } from '../output/format.js'
+import { painter, severityPainter } from '../output/style.js'
 import { hasUncommittedChanges, withCommit, type OpenCommit } from './comparison.js'
 import type { Context, Invocation } from './context.js'
 import { assertCopyable } from './copy.js'
@@ -84,7 +85,7 @@ async function resultOf(context: Context, progress: Progress, stop: AbortControl
       return { outcome: 'interrupted', error: reason }
     }
     if (errorCode(error) === undefined) throw error
-    io.err(errorLines('Error', error))
+    io.err(errorLines(painter(io.errColor)('red', 'Error'), error))
     return { outcome: 'error', error: errorMessage(error) }
   }
 }
@@ -104,7 +105,7 @@ async function run(commit: OpenCommit, context: Context, progress: Progress, sto
       severity: 'warning',
       message: 'common or hosts has changes that are not committed; only the commit is deployed',
     })
-  const diagnostics = await checkout.validate()
+  const diagnostics = await checkout.validate(severityPainter(io.errColor))
   if (diagnostics !== undefined) {
     io.err(diagnostics)
     throw new MusterError(

@@ -2,6 +2,7 @@ import { hostList, type Loss } from '../../config/index.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'
+import type { Paint } from '../output/style.js'
 
 const maxListed = 20
 
@@ -10,18 +11,20 @@ export const allowingFlags = (losses: readonly Loss[]): readonly string[] =>
   losses.map(({ name }) => `-allow-removal=${shellWord(name)}`)
 
 /** Names what would leave DNS, the files that declare it, and the ways to go on. */
-export function lossLines(losses: readonly Loss[]): string {
+export function lossLines(losses: readonly Loss[], paint: Paint): string {
   const listed = losses.slice(0, maxListed)
   const lines = listed.flatMap(loss => [
-    `Stopped: ${loss.name} would leave DNS. ${causeOf(loss)}`,
-    ...(loss.isPermanent ? [] : [`  ${adviceFor(loss)}`]),
+    `${paint('red', 'Stopped')}: ${printable(`${loss.name} would leave DNS. ${causeOf(loss)}`)}`,
+    ...(loss.isPermanent ? [] : [`  ${printable(adviceFor(loss))}`]),
   ])
   if (losses.length > maxListed) lines.push(`Another ${losses.length - maxListed} names would leave DNS.`)
   const trailer = `Allow-Removal: ${losses.map(({ name }) => name).join(', ')}`
   lines.push(
-    `  If that is intended, pass ${allowingFlags(losses).join(' ')}, or end the commit message with the line "${trailer}".`,
+    printable(
+      `  If that is intended, pass ${allowingFlags(losses).join(' ')}, or end the commit message with the line "${trailer}".`,
+    ),
   )
-  return lines.map(line => `${printable(line)}\n`).join('')
+  return lines.map(line => `${line}\n`).join('')
 }
 
 function causeOf({ name, hosts, origin, isPermanent }: Loss): string {

@@ -9,6 +9,7 @@ import { printable, printableLines } from '../../lib/text/printable.js'
 import type { AgentGroup, FleetStatus } from '../../model/fleet-status.js'
 import { shortCommit, withShortCommits } from '../../model/revision.js'
 import type { Io } from '../output/io.js'
+import { painter, severityPainter, type Paint } from '../output/style.js'
 import { groupText, statusLines } from '../status/lines.js'
 import type { CopyFailure } from './copy.js'
 import { lossLines } from './loss-lines.js'
@@ -33,6 +34,8 @@ export class Progress {
   stages: Stages = []
   losses: readonly Loss[] = []
   readonly states = new Map<string, HostState>()
+  /** For the text of {@link print}. */
+  readonly paint: Paint
   readonly #unverified = new Map<string, AgentGroup>()
   readonly #warnings = new Set<string>()
   readonly #io: Io
@@ -41,6 +44,7 @@ export class Progress {
   constructor(io: Io, isJson: boolean) {
     this.#io = io
     this.#isJson = isJson
+    this.paint = painter(isJson ? io.errColor : io.color)
   }
 
   get unverified(): readonly AgentGroup[] {
@@ -64,14 +68,15 @@ export class Progress {
 
   /** Prints each warning once. */
   object({ severity, message, hint }: Objection): void {
-    if (severity === 'error') this.#io.err(`Error: ${printable(message)}\n  ${printable(hint ?? '')}\n`)
-    else if (!this.#warnings.has(message)) this.note(`${capitalized(severity)}: ${withHint(message, hint)}`)
+    const label = severityPainter(this.#io.errColor)(severity, capitalized(severity))
+    if (severity === 'error') this.#io.err(`${label}: ${printable(message)}\n  ${printable(hint ?? '')}\n`)
+    else if (!this.#warnings.has(message)) this.#io.err(`${label}: ${printable(withHint(message, hint))}\n`)
     this.#warnings.add(message)
   }
 
   lose(losses: readonly Loss[]): void {
     this.losses = losses
-    this.#io.err(lossLines(losses))
+    this.#io.err(lossLines(losses, painter(this.#io.errColor)))
   }
 
   /** Prints the stages from number `started` on, unless they are already known. */
@@ -92,9 +97,9 @@ export class Progress {
 
   copied(host: string, failure: CopyFailure | undefined): void {
     this.states.set(host, failure === undefined ? 'copied' : 'copy-failed')
-    this.print(
-      `  ${printable(host)}: ${failure === undefined ? 'copied' : `the copy failed: ${printable(failure.reason)}`}\n`,
-    )
+    const result =
+      failure === undefined ? 'copied' : `${this.paint('red', 'the copy failed')}: ${printable(failure.reason)}`
+    this.print(`  ${printable(host)}: ${result}\n`)
     if (failure !== undefined && failure.output !== '')
       this.#io.err(`${printableLines(failure.output).replaceAll(/^/gm, '    ')}\n`)
   }
@@ -102,7 +107,7 @@ export class Progress {
   /** Records the status in which some hosts have passed. */
   verified(hosts: readonly string[], { Unverified }: FleetStatus): void {
     for (const host of hosts) {
-      if (this.states.get(host) !== 'verified') this.print(`  ${printable(host)}: verified\n`)
+      if (this.states.get(host) !== 'verified') this.print(`  ${printable(host)}: ${this.paint('green', 'verified')}\n`)
       this.states.set(host, 'verified')
     }
     for (const group of Unverified) {
@@ -110,7 +115,7 @@ export class Progress {
       const known = this.#unverified.get(key)?.Nodes ?? []
       const Nodes = group.Nodes.filter(node => !known.includes(node))
       if (Nodes.length > 0 || !this.#unverified.has(key))
-        this.print(`  Unverified: ${printable(groupText({ ...group, Nodes }))}\n`)
+        this.print(`  ${this.paint('yellow', 'Unverified')}: ${printable(groupText({ ...group, Nodes }))}\n`)
       this.#unverified.set(key, { ...group, Nodes: [...known, ...Nodes] })
     }
   }
@@ -124,7 +129,9 @@ export class Progress {
     )
     const blamed = hosts.filter(host => named.has(host.toLowerCase()))
     for (const host of blamed.length > 0 ? blamed : hosts) this.states.set(host, 'failed')
-    const lines = withShortCommits(statusLines(status, this.#io.width, true))
+    // An ID that directly follows the code of a color would not be recognized as a word.
+    const paint: Paint = (style, text) => this.paint(style, withShortCommits(text))
+    const lines = withShortCommits(statusLines(status, this.#io.width, true, paint))
     this.print(`\nStatus of ${printable(listAtMost(hosts, 3))}:\n${lines}`)
     if (Unmet.some(({ Code }) => Code === 'check')) this.print('"muster explain SERVICE" shows why a check fails.\n')
   }

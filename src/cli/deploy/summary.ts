@@ -5,6 +5,7 @@ import { count } from '../../lib/text/count.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable } from '../../lib/text/printable.js'
 import { shortCommit } from '../../model/revision.js'
+import type { Style } from '../output/style.js'
 import { idOf } from './comparison.js'
 import type { HostState, Progress } from './progress.js'
 import type { Outcome } from './rollout.js'
@@ -25,6 +26,14 @@ const listingOrder: readonly HostState[] = [
   'pending',
   'skipped',
 ]
+
+const stateStyles: Readonly<Partial<Record<HostState, Style>>> = {
+  'failed': 'red',
+  'copy-failed': 'yellow',
+  'copying': 'yellow',
+  'copied': 'yellow',
+  'verified': 'green',
+}
 
 const baseOf = ({ base, revision }: Host): string => idOf(base) ?? revision
 
@@ -49,14 +58,15 @@ export function summaryJson(
   }
 }
 
-export function passedLine({ commit, states, unverified }: Progress): string {
+export function passedLine({ commit, states, unverified, paint }: Progress): string {
   const inState = (wanted: HostState) => [...states].filter(([, state]) => state === wanted).map(([name]) => name)
   const skipped = inState('skipped')
   const notes = [
     ...(skipped.length === 0 ? [] : [` Skipped: ${printable(listAtMost(skipped, maxNamed))}.`]),
     ...(unverified.length === 0 ? [] : [' It may have broken what is listed as unverified.']),
   ]
-  return `Deployed ${shortCommit(commit)} to ${count(inState('verified').length, 'host')}.${notes.join('')}\n`
+  const verdict = `Deployed ${shortCommit(commit)} to ${count(inState('verified').length, 'host')}.`
+  return `${paint(notes.length === 0 ? 'green' : 'yellow', verdict)}${notes.join('')}\n`
 }
 
 /** Says how to go on after a deployment that has stopped halfway. */
@@ -68,15 +78,17 @@ export function nextStep({ states, losses }: Progress): string {
 }
 
 /** One line for each group of hosts that are in the same state. */
-export function hostLines({ commit, hosts, states }: Progress): string {
-  const describe = (host: Host): string => stateText(states.get(host.name), host, shortCommit(commit))
-  const rank = ({ name }: Host): number => listingOrder.indexOf(states.get(name) ?? 'pending')
+export function hostLines({ commit, hosts, states, paint }: Progress): string {
+  const stateOf = ({ name }: Host): HostState => states.get(name) ?? 'pending'
+  const describe = (host: Host): string =>
+    paint(stateStyles[stateOf(host)], printable(stateText(stateOf(host), host, shortCommit(commit))))
+  const rank = (host: Host): number => listingOrder.indexOf(stateOf(host))
   const sorted = hosts.toSorted((a, b) => rank(a) - rank(b))
-  const lines = [...grouped(sorted, describe)].map(([text, same]) => `  ${printable(`${text}: ${hostList(same)}`)}\n`)
+  const lines = [...grouped(sorted, describe)].map(([text, same]) => `  ${text}: ${printable(hostList(same))}\n`)
   return `\nHosts\n${lines.join('')}`
 }
 
-function stateText(state: HostState | undefined, host: Host, commit: string): string {
+function stateText(state: HostState, host: Host, commit: string): string {
   const base = idOf(host.base) === undefined ? host.revision || 'no known revision' : shortCommit(baseOf(host))
   switch (state) {
     case 'verified':

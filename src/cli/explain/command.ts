@@ -7,12 +7,21 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
+import { painter } from '../output/style.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
 import { addressText } from '../services/service-address.js'
 import { readAgentReports } from './agent-reports.js'
-import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
-import { collectFacts, type TagCheckRow } from './facts.js'
+import {
+  explain,
+  inDnsText,
+  summary,
+  type DnsExplanation,
+  type DnsName,
+  type InstanceExplanation,
+} from './explanation.js'
+import { collectFacts, type Facts, type TagCheckRow } from './facts.js'
 import { recentChanges, withLastChanges } from './last-changes.js'
 import { lastResortReason } from './selection.js'
 import { localTime } from '../changes/local-time.js'
@@ -49,7 +58,7 @@ export const command: CliCommand = {
     ])
     const explanation = withLastChanges(explain(facts, reports), changes)
     if (json) printJson(io, explanation)
-    else io.out(text(summary(facts), explanation, Date.now(), io.width))
+    else io.out(text(facts, explanation, Date.now(), io))
     if (explanation.InDNS === null) return 1
     return explanation.InDNS ? 0 : 2
   },
@@ -57,14 +66,16 @@ export const command: CliCommand = {
 
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
-function text(verdict: string, explanation: DnsExplanation, now: number, width: number | undefined): string {
+type Terminal = Pick<Io, 'width' | 'color'>
+
+function text(facts: Facts, explanation: DnsExplanation, now: number, terminal: Terminal): string {
   const { Instances, Notes, LastChange } = explanation
-  const head = lines([
-    verdict,
+  const notes = lines([
     ...Notes.map(note => `Note: ${note}`),
     ...changeText(LastChange, now).map(text => `Last change: ${text}`),
   ])
-  return [head, ...Instances.map(one => instanceText(one, explanation, now, width))].join('\n')
+  const head = `${summary(facts, painter(terminal.color))}\n${notes}`
+  return [head, ...Instances.map(one => instanceText(one, explanation, now, terminal))].join('\n')
 }
 
 function changeText(change: ChangeRow | undefined, now: number): readonly string[] {
@@ -93,7 +104,7 @@ function instanceText(
   instance: InstanceExplanation,
   { DNSToken = '', ServeCritical }: DnsExplanation,
   now: number,
-  width: number | undefined,
+  { width, color }: Terminal,
 ): string {
   const { ID, Node, Address, Port, Origin, OriginUnknown, Synced, SyncProblem = '', Maintenance, ACL } = instance
   const result = ({ Status, StatusSince, Output }: TagCheckRow): string =>
@@ -117,7 +128,7 @@ function instanceText(
   const address = addressText(Address, instance.RequestedPort ?? Port)
   const where = `${ID} on ${Node || 'this node'}${address === '' ? '' : ` at ${address}`}`
   return (
-    lines([`${where} ${instance.InDNS === null ? 'may be' : instance.InDNS ? 'is' : 'is not'} in DNS`])
+    `${printable(where)} ${inDnsText(instance.InDNS, painter(color))}\n`
     + table(
       sections.flatMap(([label, values]) => values.map((value, i) => [i === 0 ? `  ${label}:` : '', value])),
       { width },

@@ -4,6 +4,8 @@ import { sameData } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { firstLine } from '../../lib/text/first-line.js'
+import { printable } from '../../lib/text/printable.js'
+import type { Paint } from '../output/style.js'
 import { checkText, isMaintenance, type CheckRow } from '../services/check-lines.js'
 import { dnsAddress } from '../services/service-address.js'
 import {
@@ -185,19 +187,26 @@ const absenceReasons: Readonly<Record<string, (facts: Facts) => string>> = {
   invalid: () => 'a DNS name has at most 253 characters, in labels of 1 to 63',
 }
 
-/** The verdict in one line. */
-export function summary(facts: Facts): string {
+export function inDnsText(isInDns: boolean | null, paint: Paint): string {
+  if (isInDns === null) return paint('yellow', 'may be in DNS')
+  return isInDns ? paint('green', 'is in DNS') : paint('red', 'is not in DNS')
+}
+
+/** The verdict in one printable line. */
+export const summary = (facts: Facts, paint: Paint): string =>
+  `${printable(facts.verdict.Name)} ${inDnsText(facts.verdict.InDNS, paint)}${printable(summaryDetail(facts))}`
+
+function summaryDetail(facts: Facts): string {
   const {
-    verdict: { Name, InDNS, Cause, Kind },
+    verdict: { InDNS, Cause, Kind },
     instances,
   } = facts
-  const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
   if (Cause !== '')
-    return `${head}${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}${Kind === 'query' && Cause === 'no-data' ? failoverCause : ''}`
+    return `${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}${Kind === 'query' && Cause === 'no-data' ? failoverCause : ''}`
   if (instances.length > 0 && instances.some(isInDns) === InDNS)
-    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${lastResortSuffix(instances.filter(isInDns))}`
-  if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
-  return `${head}: ${absenceReasons[Kind]?.(facts) ?? 'DNS has no name of this form'}`
+    return `: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${lastResortSuffix(instances.filter(isInDns))}`
+  if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return ''
+  return `: ${absenceReasons[Kind]?.(facts) ?? 'DNS has no name of this form'}`
 }
 
 function lastResortSuffix(inDns: readonly InstanceFacts[]): string {

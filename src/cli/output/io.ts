@@ -19,6 +19,8 @@ export interface Io {
   readonly cwd: string
   /** Whether `out` may use color: it is a terminal, and color is not disabled, for example by NO_COLOR. */
   readonly color: boolean
+  /** The same for `err`, which may be redirected by itself. */
+  readonly errColor: boolean
   /** Terminal width in columns, or undefined if `out` is not a terminal. */
   readonly width: number | undefined
   /** Aborted on the first SIGINT or SIGTERM. A second signal terminates the process immediately. */
@@ -29,9 +31,11 @@ export interface Io {
   readonly exitOnClosedOutput?: () => void
 }
 
+const allowsColor = ({ isTTY }: NodeJS.WriteStream): boolean =>
+  isTTY && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
+
 export function processIo(): Io {
   const interrupted = new AbortController()
-  const color = process.stdout.isTTY && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
   return {
     out: data => {
       writeStandard(
@@ -56,7 +60,11 @@ export function processIo(): Io {
     },
     env: process.env,
     cwd: workingDirectory(),
-    color,
+    color: allowsColor(process.stdout),
+    // Node.js opens this stream on first use, too.
+    get errColor() {
+      return allowsColor(process.stderr)
+    },
     // A terminal that has no size, such as that of some containers, reports 0 columns.
     width: process.stdout.isTTY ? process.stdout.columns || 80 : undefined,
     get interrupted() {

@@ -5,6 +5,7 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { painter } from '../output/style.js'
 import { statusLines } from './lines.js'
 import { requestStatus } from './request.js'
 import { waitForStatus } from './wait.js'
@@ -73,7 +74,7 @@ export const command: CliCommand = {
       ? request()
       : waitForStatus(request, { waitMs, showsProgress: io.width !== undefined }, io))
     if (isJson) printJson(io, status)
-    else io.out(statusLines(status, io.width, (query.node ?? query.service) !== undefined))
+    else io.out(statusLines(status, io.width, (query.node ?? query.service) !== undefined, painter(io.color)))
     if (status.Filtered || status.Agents.Unknown.some(({ Code }) => Code === 'denied'))
       io.err(
         'ACLs may hide a part of the status. To see all of it, pass a token with agent:read, node:read and service:read on all names.\n',

@@ -2,8 +2,10 @@ import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import { shortAge } from '../../lib/time/short-age.js'
 import type { AgentGroup, FleetProblem, FleetStatus, RevisionStatus, ServiceStatus } from '../../model/fleet-status.js'
+import { painter, type Style } from '../output/style.js'
 import { table } from '../output/table.js'
 import { wrap } from '../output/wrap.js'
+import { sectionStyles } from './section-styles.js'
 
 const maxRows = 20
 const maxNames = 2
@@ -13,10 +15,12 @@ const labelWidth = 10
  * Formats the status as labelled sections. `width` is that of the terminal, if there is one. A narrowed status omits
  * the servers and the backups.
  */
-export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = false): string {
+export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = false, paint = painter(false)): string {
   const { Summary, Agents, Revisions, Unmet, Unverified, Problems, Services, Time } = status
   const room = Math.max(30, width - labelWidth)
-  const sentence = (text: string): readonly string[] => wrap(printable(text), room)
+  const styles = sectionStyles(status)
+  const sentence = (style: Style | undefined, text: string): readonly string[] =>
+    wrap(printable(text), room).map(line => paint(style, line))
   const more = (all: number): readonly string[] =>
     all > maxRows ? [`and ${all - maxRows} more; see -format=json`] : []
   const rows = (groups: readonly AgentGroup[]): readonly string[] => {
@@ -35,24 +39,31 @@ export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = 
   const left = Agents.Left.length === 0 ? [] : [{ Code: 'left', Nodes: Agents.Left, Message: 'left the cluster' }]
   const inFiles = Problems.filter(({ AffectsFiles }) => AffectsFiles)
   const others = Problems.filter(({ AffectsFiles }) => !AffectsFiles)
-  const services = Services.Affected.slice(0, maxRows).map(serviceText)
+  const services = Services.Affected.slice(0, maxRows).flatMap(service =>
+    sentence(service.State === 'down' ? 'red' : 'yellow', serviceText(service)),
+  )
   const isBehind = ({ Code }: AgentGroup): boolean => Code === 'revision' && Summary.Revision !== undefined
   const behind = Unmet.filter(isBehind)
   const unmet = Unmet.filter(one => !isBehind(one))
   const revisions = behind.length > 0 || Revisions.length === 1 ? behind : Revisions.map(revisionGroup)
   const sections = {
-    Revision: Summary.Revision === undefined ? [] : [...sentence(Summary.Revision), ...rows(revisions)],
-    Unmet: [...unmet.slice(0, maxRows).map(groupText).flatMap(sentence), ...more(unmet.length)],
-    Unverified: Unverified.length === 0 ? [] : ['a deployment may have broken these unnoticed:', ...rows(Unverified)],
-    Servers: isNarrowed ? [] : sentence(Summary.Servers),
-    Agents: [...sentence(Summary.Agents), ...rows([...Agents.Unknown, ...left])],
-    Files: [...sentence(Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
-    Problems: others.length === 0 ? [] : [problemsText(others), ...rows(others.map(withSeverity))],
+    Revision:
+      Summary.Revision === undefined ? [] : [...sentence(styles.Revision, Summary.Revision), ...rows(revisions)],
+    Unmet: [...unmet.slice(0, maxRows).flatMap(group => sentence('red', groupText(group))), ...more(unmet.length)],
+    Unverified:
+      Unverified.length === 0
+        ? []
+        : [paint('yellow', 'a deployment may have broken these unnoticed:'), ...rows(Unverified)],
+    Servers: isNarrowed ? [] : sentence(styles.Servers, Summary.Servers),
+    Agents: [...sentence(styles.Agents, Summary.Agents), ...rows([...Agents.Unknown, ...left])],
+    Files: [...sentence(styles.Files, Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
+    Problems:
+      others.length === 0 ? [] : [paint(styles.Problems, problemsText(others)), ...rows(others.map(withSeverity))],
     Services: [
-      ...(services.length === 0 ? [Summary.Services] : services).flatMap(sentence),
+      ...(services.length === 0 ? sentence(styles.Services, Summary.Services) : services),
       ...more(Services.Down + Services.Degraded + Services.Maintenance),
     ],
-    Backups: isNarrowed ? [] : sentence(Summary.Backups),
+    Backups: isNarrowed ? [] : sentence(undefined, Summary.Backups),
   }
   return Object.entries(sections)
     .flatMap(([label, lines]) =>

@@ -1,15 +1,21 @@
 import { printable } from '../../lib/text/printable.js'
 import type { Diagnostic } from '../types.js'
 import { count } from '../../lib/text/count.js'
+import type { Highlight } from './types.js'
 
 /**
  * Formats a diagnostic as one line: `conf/web3.json:4:7 error unknown-key: "htpp" is not a key of a check. Did you mean
  * "http"?`
  */
-export function diagnosticLine(diagnostic: Diagnostic): string {
+export const diagnosticLine = (diagnostic: Diagnostic): string => highlightedLine(diagnostic, noHighlight)
+
+export const noHighlight: Highlight = (_severity, text) => text
+
+/** Like {@link diagnosticLine}, and highlights the severity. */
+export function highlightedLine(diagnostic: Diagnostic, highlight: Highlight): string {
   const { at, severity, code } = diagnostic
   const location = at === undefined ? '' : `${printable(at.file)}:${at.line}:${at.column} `
-  return `${location}${severity} ${code}: ${diagnosticText(diagnostic)}`
+  return `${location}${highlight(severity, severity)} ${code}: ${diagnosticText(diagnostic)}`
 }
 
 /** Returns a diagnostic's message and hint as one line. */
@@ -44,7 +50,9 @@ export function countDiagnostics(diagnostics: readonly Diagnostic[]): {
 }
 
 /** Returns a summary such as `3 errors, 1 warning in 12 files`. */
-export function summary(diagnostics: readonly Diagnostic[], files: number): string {
+export function summary(diagnostics: readonly Diagnostic[], files: number, highlight = noHighlight): string {
   const { errors, warnings } = countDiagnostics(diagnostics)
-  return `${count(errors, 'error')}, ${count(warnings, 'warning')} in ${count(files, 'file')}`
+  const counted = (number: number, severity: Diagnostic['severity']): string =>
+    number === 0 ? count(number, severity) : highlight(severity, count(number, severity))
+  return `${counted(errors, 'error')}, ${counted(warnings, 'warning')} in ${count(files, 'file')}`
 }

@@ -1,5 +1,5 @@
 import { withoutSecretValues } from '../../lib/syntax/secret-spans.js'
-import { diagnosticLine, summary } from './line.js'
+import { highlightedLine, noHighlight, summary } from './line.js'
 import type { ReportInput } from './types.js'
 
 const tabWidth = 8
@@ -8,17 +8,18 @@ const tabWidth = 8
  * Formats diagnostics for a terminal: one line each, followed by the source line with a caret, and a summary at the
  * end.
  */
-export function textReport({ diagnostics, files, sourceOf }: ReportInput): string {
+export function textReport({ diagnostics, files, sourceOf, highlight = noHighlight }: ReportInput): string {
   const linesOf = memoizeLast((file: string) =>
     withoutSecretValues(sourceOf?.(file) ?? '', { values: true }).split(/\r\n|[\n\r]/),
   )
   const lines = diagnostics.flatMap(diagnostic => {
     const { at } = diagnostic
     const source = at === undefined || fileLevelCodes.has(diagnostic.code) ? undefined : linesOf(at.file)?.[at.line - 1]
-    if (at === undefined || source === undefined || source.trim() === '') return [diagnosticLine(diagnostic)]
-    return [diagnosticLine(diagnostic), ...excerpt(source, at.line, at.column)]
+    const line = highlightedLine(diagnostic, highlight)
+    if (at === undefined || source === undefined || source.trim() === '') return [line]
+    return [line, ...excerpt(source, at.line, at.column)]
   })
-  return `${[...lines, summary(diagnostics, files.length)].join('\n')}\n`
+  return `${[...lines, summary(diagnostics, files.length, highlight)].join('\n')}\n`
 }
 
 /** Codes that apply to a whole file rather than a line. */

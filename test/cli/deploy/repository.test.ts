@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { kvPath } from '../../../src/cli/kv/keys.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { expectedMessage, listen, programs } from '../other-programs.js'
+import { coloredParts } from '../../support/colors.js'
 import { localCopy, Workspace, type Files } from './support.js'
 
 const web = (port: number) => ({ service: { name: 'web', port } })
@@ -218,6 +219,22 @@ t.test('the rollback skips a host that no copy has reached, and does not rely on
   workspace.write({ 'bin/rsync': '#!/bin/sh\ncase "$*" in *@c:*) exit 12;; esac\n' })
   const { out } = await deploy(['-format=json'], { env: { RSYNC_RSH: 'unused' } })
   t.match(JSON.parse(out), { Rollback: `muster deploy ${first} -skip=c -allow-removal=cart` })
+})
+
+t.test('on a terminal, the verdicts of a deployment have colors', async t => {
+  const { workspace, deploy } = await start(t)
+  const colors = async (...args: readonly string[]) => {
+    const { out, err } = await deploy(args, { color: true })
+    return coloredParts(out + err).map(part => part.replaceAll(/\b[\da-f]{10}\b/g, 'ID'))
+  }
+  const verified = 'green: verified'
+  await workspace.commit({ 'hosts/a/web.json': web(2) })
+  t.strictSame(await colors(localCopy), [verified, verified, verified, 'green: Deployed ID to 3 hosts.'])
+  t.match(await colors('-copy=exit 3'), { 0: 'red: the copy failed' })
+  await workspace.commit(Object.fromEntries(['a', 'b', 'c'].map(host => [`hosts/${host}/web.json`, {}])))
+  t.strictSame(await colors(localCopy), ['red: Stopped'])
+  await workspace.commit({ 'hosts/a/web.json': { prot: 1 } })
+  t.strictSame(await colors(localCopy), ['red: error', 'red: 1 error', 'red: Error'])
 })
 
 t.test('a missing program is named', async t => {

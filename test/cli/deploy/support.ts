@@ -57,8 +57,8 @@ export class Workspace {
     return this.sh('git init -q; git add -A; git commit -q --allow-empty -m "$1"; git rev-parse HEAD', message)
   }
 
-  deploy(port: number, args: readonly string[], { clone = 'repo', env = {} } = {}) {
-    return commandLine(['deploy', ...args], { port, cwd: this.path(clone), env: { ...this.env, ...env } })
+  deploy(port: number, args: readonly string[], { clone = 'repo', env = {}, color = false } = {}) {
+    return commandLine(['deploy', ...args], { port, cwd: this.path(clone), env: { ...this.env, ...env }, color })
   }
 }
 
