@@ -13,8 +13,8 @@ t.test('an agent on free ports starts next to an agent on the default ports', t 
   runTutorial(t, tutorials.testAgent, 'mkdir conf'),
 )
 
-/** Stands in for a clone in which npm has installed and built muster. */
-const clone = `ln -s ${path.resolve('bin')} ${path.resolve('dist')} .; npm() { :; }`
+/** Stands in for git, which makes a clone, and for npm, which installs and builds muster in it. */
+const clone = `git() { mkdir "$3"; }; npm() { ln -sf ${path.resolve('bin')} ${path.resolve('dist')} .; }`
 
 t.test("the README's first screen prints the output shown", t => runTutorial(t, tutorials.quickStart, clone))
 
