@@ -100,7 +100,7 @@ export interface ReloadReport {
   readonly at: number
   readonly took: number
   /**
-   * `applied`: everything was applied. `partly`: some files fell back to their last valid content. `refused`: the agent
+   * `applied`: everything was applied. `partly`: some files fell back to their last valid version. `refused`: the agent
    * settings were invalid and none of them were applied.
    */
   readonly outcome: 'applied' | 'partly' | 'refused'

@@ -46,7 +46,7 @@ export interface ConfigLoad {
   readonly settingsRejected: boolean
   /**
    * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
-   * and no file is rejected. Rejected files are tolerated on a restart (when last good contents exist), so that what
+   * and no file is rejected. Rejected files are tolerated on a restart (when last valid versions exist), so that what
    * ran before runs again.
    */
   readonly mayStart: boolean

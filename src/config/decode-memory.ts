@@ -14,7 +14,7 @@ import { formatOf, type ListedFile } from './read/listing.js'
 
 /**
  * Returns the memory that an earlier process has stored.
- * @param stored the last good content of each file by its path, and the two records
+ * @param stored the last valid version of each file by its path, and the two records
  */
 export function decodeMemory(stored: ReadonlyMap<string, string>, disk: Disk): Memory {
   if (stored.size === 0) return noMemory

@@ -10,7 +10,7 @@ export interface LastGood {
 }
 
 /**
- * Persists each file's last valid content across restarts. `set` is called for each newly applied file, thousands of
+ * Persists each file's last valid version across restarts. `set` is called for each newly applied file, thousands of
  * times on first start, so implementations should batch writes. Passing undefined deletes the entry.
  */
 export interface LastGoodStore {

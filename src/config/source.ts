@@ -40,7 +40,7 @@ export class ConfigSource {
     return this.commit(runAtOnce(this.#decide(this.#disk, 'start', 0)))
   }
 
-  /** Returns what should run. The caller must apply it, because it becomes the last good content. */
+  /** Returns what should run. The caller must apply it, because it becomes the last valid version. */
   load(trigger: Trigger): ConfigLoad {
     return this.commit(runAtOnce(this.prepare(trigger)))
   }

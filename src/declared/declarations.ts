@@ -89,7 +89,7 @@ export class Declarations {
     return this.#reconcilers.some(({ kind }) => kind.isUnloaded?.() === true)
   }
 
-  /** False while a file that may declare objects has lost even its last good content. */
+  /** False while a file that may declare objects has lost even its last valid version. */
   get #isComplete(): boolean {
     const isLocal = ({ kind }: FileSubject): boolean => ['service', 'check', 'unchecked'].includes(kind)
     return this.#load.files.every(({ hasLostContent, subjects }) => hasLostContent !== true || subjects.every(isLocal))

@@ -19,7 +19,7 @@ const retryMs = { store: 1000, rejected: 5000 } as const
 
 export interface ReconcilerDeps extends KindDeps {
   readonly isLeader: () => boolean
-  /** False if a file that may have declared objects has lost its last good content. */
+  /** False if a file that may have declared objects has lost its last valid version. */
   readonly isComplete: () => boolean
 }
 

@@ -77,7 +77,7 @@ export interface Persistence {
 
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
- * states, and `config/last-good` and `config/last-good-templates` for the last valid content of definition files and of
+ * states, and `config/last-good` and `config/last-good-templates` for the last valid version of definition files and of
  * the sources of templates. `config/template-baselines` has what the token of each template could read,
  * `config/revisions` the revision that runs from each config directory, and `config/suspects` which checks are suspect.
  */

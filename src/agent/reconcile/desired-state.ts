@@ -7,7 +7,7 @@ import type { DeclaredIndex } from './declared-index.js'
 
 /** Everything that the desired state depends on. */
 export interface DesiredInputs {
-  /** The last good content of the files with their held removals, and the containers. */
+  /** The last valid version of the files with their held removals, and the containers. */
   readonly declared: DeclaredIndex
   readonly records: ApiRecords
 }

@@ -11,7 +11,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 
 /**
  * Returns the data directories that the previous process may have used, the most likely first. A broken config file
- * may be the one that sets `data_dir`, while its last good content is stored in that directory.
+ * may be the one that sets `data_dir`, while its last valid version is stored in that directory.
  * @param paths the config paths on the command line
  * @param flag the value of `-data-dir`
  */

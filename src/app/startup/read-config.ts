@@ -30,13 +30,13 @@ export interface StartConfig extends AgentConfig {
   readonly persistence: Persistence
   /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
   setKnownServices(ids: () => Iterable<string>): void
-  /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
+  /** Starts persisting the last valid versions of files. Call it once the data directory is locked. */
   persistLastGood(): void
 }
 
 /**
- * Reads the configuration at startup. The last good contents are in the data directory, whose path may itself be set in
- * the files, so the files are read again if any has errors or is missing.
+ * Reads the configuration at startup. The last valid versions are in the data directory, whose path may itself be set
+ * in the files, so the files are read again if any has errors or is missing.
  * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
 export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): StartConfig {
@@ -129,7 +129,7 @@ const completeAttempt = (
     : attempt(persistence)
 
 /**
- * Loads the files with the last good contents of each directory in turn, and skips those whose settings name
+ * Loads the files with the last valid versions of each directory in turn, and skips those whose settings name
  * another one. A load that cannot start ends the search, since a later directory has older settings.
  */
 function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => LoadAttempt): LoadAttempt | undefined {
@@ -153,7 +153,7 @@ export class ConfigRejectedError extends MusterError {
 
 /**
  * Whether a load needs no persisted state: there are no errors, and no file is empty (an empty file falls back to its
- * last good content).
+ * last valid version).
  */
 const isClean = (load: ConfigLoad): boolean =>
   load.settings !== undefined
@@ -164,7 +164,7 @@ function configFormat(text: string | undefined): ConfigFormat | undefined {
   throw new MusterError('USAGE', `-config-format: "${text}" is not known`, { hint: 'json and hcl are allowed' })
 }
 
-/** Buffers last good contents until the data directory is known and locked. */
+/** Buffers last valid versions until the data directory is known and locked. */
 class BufferedLastGood implements LastGoodStore {
   #buffered: Map<string, string | undefined> | undefined
   #store: LastGoodStore | undefined

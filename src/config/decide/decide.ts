@@ -40,7 +40,7 @@ export function* deciding(memory: Memory, disk: Disk, occasion: Occasion, comput
   const changes = findChanges(memory, disk, moment, compute)
   yield
 
-  // 2. Versions: a file that is invalid or blank runs its last good content.
+  // 2. Versions: a file that is invalid or blank runs its last valid version.
   const versions = changes.files.map(chooseVersion, compute.contributions(outputSizeIn(memory.settings)))
   yield
 

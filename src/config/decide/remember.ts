@@ -57,7 +57,7 @@ function rememberFiles(
     changed.set(file.path, { file, running, stored: mayStore ? running : stored })
   }
   const files = OverlayMap.of(memory.files, changed)
-  // A deleted file is forgotten, so a later file of that name has no last good content. However, a file that this
+  // A deleted file is forgotten, so a later file of that name has no last valid version. However, a file that this
   // process has not seen yet may be in a directory that cannot be listed.
   const mayExist = (path: string): boolean =>
     pathErrors(disk).length > 0 && memory.files.get(path)?.file.signature === undefined

@@ -5,7 +5,7 @@ import type { CurrentFile } from './current-file.js'
 import { lastGoodOf, type FileMemory } from './memory.js'
 import { lacksKeys } from './settings/guards.js'
 
-/** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last good version. */
+/** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last valid version. */
 export interface Choice extends FileMemory {
   readonly isReread: boolean
   /** The version that runs if it is valid; see {@link candidateOf}. */
@@ -22,7 +22,7 @@ export type ContributionOf = (content: ConfigContent) => Contribution
 /** One for each file, in merge order. */
 export type Choices = MemoList<Choice>
 
-/** Chooses a file's candidate if it is valid on its own, and otherwise its last good version. */
+/** Chooses a file's candidate if it is valid on its own, and otherwise its last valid version. */
 export function chooseVersion(current: CurrentFile, contributionOf: ContributionOf): Choice {
   const { file, running, stored, isReread = false } = current
   const candidate = contributionOf(candidateOf(current))
@@ -47,7 +47,7 @@ function candidateOf(current: CurrentFile): ConfigContent {
 export const ifValid = (version: Contribution | undefined): Contribution | undefined =>
   version?.content.ok === true && version.entries.ok ? version : undefined
 
-/** Replaces a chosen candidate with the last good version. If that was chosen already, no version runs. */
+/** Replaces a chosen candidate with the last valid version. If that was chosen already, no version runs. */
 export function fallBack(choice: Choice): Choice {
   const { chosen, candidate, lastGood } = choice
   return { ...choice, chosen: chosen === candidate && lastGood !== candidate ? ifValid(lastGood) : undefined }

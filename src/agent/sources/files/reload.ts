@@ -100,7 +100,7 @@ export class Reloader {
   /** Applies the initial load. Reloads wait for this, since the other sources are not known before it. */
   start(): void {
     const { reconciler } = this.#deps
-    // A file whose check refers to a container's service must not run its last good version for a moment.
+    // A file whose check refers to a container's service must not run its last valid version for a moment.
     reconciler.discoverServices()
     const revalidated = this.#loadIfOutdated()
     const load = revalidated?.load ?? this.#load

@@ -25,7 +25,7 @@ const runningOwner =
   (kind, id) =>
     kind === 'check' ? checkFiles.get(id) : declared[`${kind}s`].get(id)?.origin.file
 
-/** The owner is the file whose last good version has the ID. */
+/** The owner is the file whose last valid version has the ID. */
 function ownerAtStart(choices: Choices): CombineRules['owner'] {
   const byPath = new Map(choices.items.map(choice => [choice.file.path, choice]))
   const lastGoodIds = memoize((path: string) => idsIn(byPath.get(path)?.lastGood))

@@ -24,9 +24,9 @@ export interface ResolvedConflicts {
 }
 
 /**
- * Finds a set of file versions that do not conflict. A conflicting file falls back to its last good version and is then
- * dropped, until no conflict remains. A file gets one second chance if another file's last good version has the service
- * that it lacked. Otherwise choices only move down, so this terminates.
+ * Finds a set of file versions that do not conflict. A conflicting file falls back to its last valid version and is
+ * then dropped, until no conflict remains. A file gets one second chance if another file's last valid version has the
+ * service that it lacked. Otherwise choices only move down, so this terminates.
  */
 export function resolveConflicts(initial: Choices, rules: ConflictRules, combine: Combine): ResolvedConflicts {
   let choices = initial

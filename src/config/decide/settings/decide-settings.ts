@@ -151,12 +151,12 @@ function mayHideSettings({ candidate, chosen }: Choice): boolean {
   if (chosen === candidate) return false
   const { content } = candidate
   if (content.parsed) return hasInvalidSettings(content)
-  // The file cannot be parsed. Its last good version, if there is one, can stand in for it, unless the new text appears
-  // to contain a security setting.
+  // The file cannot be parsed. Its last valid version, if there is one, can stand in for it, unless the new text
+  // appears to contain a security setting.
   return chosen === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(content.text)
 }
 
-/** Whether a file's candidate is chosen, and has not run yet, while it or the last good version has settings. */
+/** Whether a file's candidate is chosen, and has not run yet, while it or the last valid version has settings. */
 const hasNewSettings = ({ chosen, candidate, lastGood }: Choice): boolean =>
   chosen === candidate && chosen !== lastGood && (chosen.content.settings ?? lastGood?.content.settings) !== undefined
 

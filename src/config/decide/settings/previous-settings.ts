@@ -4,7 +4,7 @@ import { formatOf } from '../../read/listing.js'
 import type { ConfigFormat } from '../../read/syntax/index.js'
 import { removalRecordKey } from '../removals/removal-record.js'
 
-/** The record's key among the last good contents. Earlier releases treat it as a deleted file and remove it. */
+/** The record's key among the last valid versions. Earlier releases treat it as a deleted file and remove it. */
 export const previousSettingsKey = '-settings'
 
 const setups = ['none', 'join', 'init'] as const
@@ -24,8 +24,8 @@ export interface PreviousSettings {
 }
 
 /**
- * Returns the record in `stored`, or undefined at a first start. Earlier releases persisted only each file's last good
- * content, which is used if the record is missing.
+ * Returns the record in `stored`, or undefined at a first start. Earlier releases persisted only each file's last valid
+ * version, which is used if the record is missing.
  * @param roots the paths on the command line
  */
 export function readPreviousSettings(
