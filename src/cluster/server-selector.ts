@@ -29,9 +29,13 @@ type Restart =
  * Decides which server of a datacenter gets this agent's requests. A server is current if it responds in time and is in
  * contact with a majority. The selector checks the selected server regularly.
  *
- * If that server stops responding, its check times out, and the selector checks the others. It switches to the first
- * that is current, and interrupts the requests to the previous server so that their callers repeat them. Two signs of
- * overload delay this: a congested server gets time to recover, and so does a server whose replacement is busy.
+ * If that server stops responding, its check times out (`slow`) or cannot connect (`unreachable`), and the selector
+ * checks the others. It switches to the first that is current, and interrupts the requests to the previous server.
+ * Their callers repeat them, except for writes that were already sent.
+ *
+ * A server that is still reachable may only be overloaded, so two waits can delay the switch. The server gets time to
+ * recover if the previous check failed too, or if it is congested: it is busy, or many agents may be reconnecting. It
+ * gets more time if its replacement is busy, which means that the replacement has reported an overload.
  *
  * While no server is current, the selector repeats its check with a backoff, and switches only from a frozen server to
  * a server that still serves stale reads. Only these checks connect to an unreachable server, so all of the agent's
@@ -67,7 +71,7 @@ export class ServerSelector {
     this.#deps = deps
   }
 
-  /** Whether the last check found a current server. */
+  /** Whether the selected server was current after the last check. */
   get hasCurrent(): boolean {
     return this.#failures === 0
   }
@@ -235,13 +239,13 @@ export class ServerSelector {
     const { isRedirecting, isCongested } = this.#deps.rpc.health(selected)
     if (result !== 'unreachable') this.#onServerBack()
     // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
-    const mayRecover = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
-    if (mayRecover) {
+    const deservesWait = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
+    if (deservesWait) {
       this.#recoveryWaitFrom ??= this.#deps.clock.monotonic()
       if (this.#deps.clock.monotonic() - this.#recoveryWaitFrom < this.#deps.rpc.timings.recoveryWaitMs) return false
     }
     this.#recoveryWaitFrom = undefined
-    if (mayRecover && this.#isRestarting) return false
+    if (deservesWait && this.#isRestarting) return false
     const searchesInTurn = this.#isRestarting && !isRedirecting
     const current = await (searchesInTurn ? this.#checkFirstStarted(others) : this.#checkAll(others))
     const hasSwitched = this.#trySwitch(selected, current ?? this.#replacementIfFrozen(selected, others))

@@ -65,9 +65,10 @@ type Trigger =
  * Sends a client agent's periodic heartbeats to a server, which renew the lease that makes it count as alive. The first
  * one also makes this agent a member and registers its node in the catalog.
  *
- * If the server stops responding, the heartbeat times out, and the pool repeats it on the servers that are responsive.
- * If no server accepts it, the contact becomes `failing`: the sender logs a warning, calls `onFailure` and backs off.
- * It retries until a heartbeat succeeds or it is stopped.
+ * If the server stops responding, the heartbeat times out or cannot connect, and the pool repeats it on the servers
+ * that are responsive. If no server accepts it, the contact becomes `failing`: the sender logs a warning, calls
+ * `onFailure` and backs off. It retries until a heartbeat succeeds or it is stopped. When a connection closes between
+ * two heartbeats, `ClientMembership` calls `sendAfterDisconnect`, so that the next one is sent early.
  */
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions
@@ -289,7 +290,7 @@ export async function heartbeat(
   membersRevision = 0,
   signal?: AbortSignal,
 ): Promise<HeartbeatResponse> {
-  // Repeating the heartbeat would only add to the work that delays it.
+  // An overloaded server gets a whole lease to respond, because a repeated heartbeat would only add to its work.
   const timeout = pool.expectsDelay ? pool.timings.leaseMs : pool.timings.heartbeatTimeoutMs
   return readHeartbeatResponse(
     await pool.call(

@@ -54,9 +54,11 @@ type Move = 'none' | 'leaving' | 'arriving'
  * there are views: try the servers in turn until a stream opens, receive until it closes, and back off.
  *
  * If the server stops responding, the stream stays open at first. The watchdog makes the selector check the server, and
- * once the stream is overdue, `age` grows and `onDisconnected` is called. When the selector switches to another server,
- * it interrupts the stream. The feed then backs off, and opens a new stream that requests all views again. The cache
- * retains its data throughout.
+ * later sets the stream's `isOverdue`: `age` then grows, and `onDisconnected` is called. When the selector switches to
+ * another server, it interrupts the stream. The feed backs off, and opens a new stream that requests all views again.
+ *
+ * If the server closes the stream, the feed backs off in the same way. If a stream cannot open, the feed tries the next
+ * server at once. The cache retains its data throughout.
  */
 export class ViewFeed {
   readonly #options: ViewsOptions
@@ -208,6 +210,7 @@ export class ViewFeed {
       if (!this.#closing.signal.aborted) {
         log.debug('view stream closed', { server: address, error: errorMessage(error) })
         if (isUnreachable(error)) servers.failed()
+        // The server has rejected the stream, or the selector has interrupted it.
         else if (!controller.signal.aborted && servers.hasCurrent) this.#avoided = address
       }
     }
