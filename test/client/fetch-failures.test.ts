@@ -2,8 +2,10 @@
 // @requires openssl
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import http from 'node:http'
 import https from 'node:https'
 import path from 'node:path'
+import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import type { Client } from '../../client/src/index.js'
 import { startAgent, withoutNodeOptions, writeConf } from '../support/agent-process.js'
@@ -68,7 +70,7 @@ t.test('no request is lost when an instance is killed, or while the agent restar
   t.strictSame(load.errors, [])
 })
 
-t.test("HTTPS verifies the service's name or the given one, and the watches let the process exit", async t => {
+t.test("HTTPS verifies the service's name or the given one", async t => {
   const certificates = await Promise.all([testCertificate('other.example'), testCertificate('web')])
   const services = []
   for (const [priority, certificate] of certificates.entries()) {
@@ -90,4 +92,25 @@ t.test("HTTPS verifies the service's name or the given one, and the watches let 
     /^instance 0\ninstance 1\nServiceError: .*\(2 tried\).*Host: wrong.example. is not in the cert's altnames/,
   )
   t.equal(code, 0)
+})
+
+t.test('the process exits while a watch waits for a change, and while it waits to retry', async t => {
+  for (const isAgentFailing of [false, true]) {
+    let watches = 0
+    const agent = http.createServer((request, response) => {
+      const isWatch = /index=/.test(request.url ?? '')
+      if (isWatch) watches++
+      if (isWatch && isAgentFailing) response.writeHead(500).end()
+      else if (!/index=1/.test(request.url ?? '')) response.writeHead(200, { 'x-consul-index': 1 }).end('[]')
+    })
+    const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${await listening(t, agent)}` }
+    const args = [builtProgram('test/client/fetch-program'), 'http://web/']
+    const child = spawn(...withoutNodeOptions(process.execPath, args), { env })
+    t.teardown(() => child.kill('SIGKILL'))
+    const output = text(child.stdout)
+    await until('the service is watched', () => watches >= 2)
+    child.stdin.end()
+    t.strictSame(await once(child, 'exit'), [0, null])
+    t.notMatch(await output, 'no response within', 'the process did not wait for the timeout of the watch')
+  }
 })
