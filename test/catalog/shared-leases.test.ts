@@ -5,6 +5,7 @@ import { SharedLeases } from '../../src/catalog/shared-leases.js'
 import { minutes, seconds, type Duration } from '../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
+import { until } from '../support/until.js'
 
 /** A store that records the leases it grants. */
 function counting(clock: FakeClock): { store: Store; granted: Duration[]; fail: (next: boolean) => void } {
@@ -91,7 +92,8 @@ void t.test('a thousand user events share one store lease and expire with it', a
   await clock.advance(minutes(10))
   t.equal(catalog.events.all().length, 1000, 'no event expires before its TTL')
   await clock.advance(seconds(10))
-  t.equal(catalog.events.all().length, 0)
+  // The store deletes this many keys in slices.
+  await until('the events have expired', () => catalog.events.all().length === 0)
   catalog.close()
   await store.close()
 })
