@@ -97,8 +97,8 @@ export class Progress {
 
   copied(host: string, failure: CopyFailure | undefined): void {
     this.states.set(host, failure === undefined ? 'copied' : 'copy-failed')
-    const result =
-      failure === undefined ? 'copied' : `${this.paint('red', 'the copy failed')}: ${printable(failure.reason)}`
+    const failed = this.paint('red', 'the copy failed')
+    const result = failure === undefined ? 'copied' : `${failed}: ${printable(failure.reason)}`
     this.print(`  ${printable(host)}: ${result}\n`)
     if (failure !== undefined && failure.output !== '')
       this.#io.err(`${printableLines(failure.output).replaceAll(/^/gm, '    ')}\n`)
