@@ -18,6 +18,8 @@ export interface HeartbeatOptions {
 
 const minIntervalSeconds = 0.01
 const maxIntervalSeconds = 24 * 3600
+/** An agent that hangs must not use up the ten seconds that Docker gives a container to stop. */
+const stopSeconds = 3
 
 /** Reports to a TTL check, and keeps the process running, until it is stopped. */
 export class Heartbeat implements AsyncDisposable {
@@ -25,6 +27,8 @@ export class Heartbeat implements AsyncDisposable {
   readonly #checkId: string
   readonly #warn: Warn
   readonly #stopped = new AbortController()
+  /** Aborts `stopSeconds` after the stop. */
+  readonly #overdue = new AbortController()
   readonly #finished: Promise<void>
 
   /** @throws TypeError if an argument is invalid */
@@ -39,7 +43,7 @@ export class Heartbeat implements AsyncDisposable {
     this.#checkId = checkId
     this.#warn = warn
     const stop = (): void => {
-      this.#stopped.abort()
+      this.#requestStop()
     }
     if (signal?.aborted === true) stop()
     const stopListening = onAbort(signal, stop)
@@ -51,12 +55,19 @@ export class Heartbeat implements AsyncDisposable {
    * application's shutdown.
    */
   stop(): Promise<void> {
-    this.#stopped.abort()
+    this.#requestStop()
     return this.#finished
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop()
+  }
+
+  #requestStop(): void {
+    this.#stopped.abort()
+    setTimeout(() => {
+      this.#overdue.abort(new AgentError(`the agent has not responded within ${stopSeconds} s`))
+    }, stopSeconds * 1000).unref()
   }
 
   /** Also retries after a denial, because an operator can grant the permission. */
@@ -73,12 +84,12 @@ export class Heartbeat implements AsyncDisposable {
       let nextAt = performance.now() + intervalMs
       const report = await probe.run(signal)
       try {
-        // Not aborted, because the agent could apply an aborted heartbeat after the final report.
-        if (report !== undefined) await sendReport(this.#agent, this.#checkId, report)
+        // A stop waits for the response, because the agent could apply an aborted heartbeat after the final report.
+        if (report !== undefined) await sendReport(this.#agent, this.#checkId, report, this.#overdue.signal)
         retries.succeeded()
       } catch (error) {
         if (!(error instanceof AgentError)) throw error
-        nextAt = performance.now() + Math.min(intervalMs, retries.failed(error))
+        if (!this.#overdue.signal.aborted) nextAt = performance.now() + Math.min(intervalMs, retries.failed(error))
       }
       await pause(Math.max(1, nextAt - performance.now()), signal)
     }
@@ -87,7 +98,12 @@ export class Heartbeat implements AsyncDisposable {
 
   async #reportStopped(): Promise<void> {
     try {
-      await sendReport(this.#agent, this.#checkId, { Status: 'critical', Output: 'the heartbeat was stopped' })
+      await sendReport(
+        this.#agent,
+        this.#checkId,
+        { Status: 'critical', Output: 'the heartbeat was stopped' },
+        this.#overdue.signal,
+      )
     } catch (error) {
       if (!(error instanceof AgentError)) throw error
       this.#warn(withContext(`cannot mark ${this.#checkId} critical`, error))
