@@ -48,6 +48,11 @@ export function writeProblem(call: string, options: unknown): string | undefined
   return problem
 }
 
+export const signalProblem = (signal: unknown): string | undefined =>
+  signal === undefined || signal === null || 'throwIfAborted' in Object(signal)
+    ? undefined
+    : '"signal" must be an AbortSignal, such as controller.signal or AbortSignal.timeout(5000)'
+
 export const flagProblem = (option: string, value: unknown): string | undefined =>
   value === undefined || typeof value === 'boolean'
     ? undefined

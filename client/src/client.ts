@@ -5,6 +5,7 @@ import {
   optionalString,
   optionsProblem,
   serviceProblem,
+  signalProblem,
   valueProblem,
   warningOnce,
   type WarnOnce,
@@ -80,7 +81,8 @@ export class Client {
    */
   heartbeat(checkId: string, options: HeartbeatOptions = {}): Heartbeat {
     // A misspelled `health` would report a failing application as healthy.
-    const problem = optionsProblem('heartbeat', options, ['interval', 'health', 'signal'])
+    const problem =
+      optionsProblem('heartbeat', options, ['interval', 'health', 'signal']) ?? signalProblem(options.signal)
     if (problem !== undefined) throw new TypeError(problem)
     this.#warnOnce(millisecondsProblem({ interval: options.interval }))
     return new Heartbeat(this.#agent, checkId, options, this.#warn)

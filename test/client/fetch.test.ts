@@ -21,7 +21,7 @@ const closedPort = 1
 async function clientOf(t: Test, ...ports: readonly number[]): Promise<Client> {
   const agent = await startApiStub(t, { 'GET /v1/health/service/web': { body: healthEntries(ports) } })
   t.teardown(() => {
-    watchedServices.endAll(`http://127.0.0.1:${agent.port}`)
+    watchedServices.removeAll(`http://127.0.0.1:${agent.port}`)
   })
   return new Client({ address: `127.0.0.1:${agent.port}`, token: 'secret-token' })
 }
@@ -63,6 +63,11 @@ t.test('a request has the method, headers and body of the caller, and never the 
     [{ method: 'PUT', body: 'abc', headers: { 'content-length': '1' } }, 'abc', { 'content-length': '3' }],
     [{ method: 'POST', body: new URLSearchParams({ a: '1' }) }, 'a=1', { 'content-type': 'x-www-form-urlencoded' }],
     [{ method: 'DELETE', body: stream('a', 'b') }, 'DELETE /a%20b?c=d ab', { 'transfer-encoding': 'chunked' }],
+    [
+      { method: 'PUT', body: new Blob(['blob'], { type: 'a/b' }) },
+      'blob',
+      { 'content-length': '4', 'content-type': 'a/b' },
+    ],
     [{ method: 'POST', body: new Blob(['web stream']).stream() }, 'web stream', {}],
   ]
   for (const [options, body, headers] of cases) {
@@ -104,14 +109,16 @@ t.test('a response is decompressed', async t => {
   }
   const port = await serve(t, ({ headers }, response) => {
     const encoding = String(headers['x-encoding'])
-    response.setHeader('content-encoding', encoding).end(headers['x-empty'] ? '' : (bodies[encoding] ?? 'other'))
+    response
+      .writeHead(200, { 'content-encoding': encoding })
+      .end(headers['x-empty'] ? '' : (bodies[encoding] ?? 'other'))
   })
   const client = await clientOf(t, port)
   const read = async (encoding: string, more = {}) =>
     (await client.fetch('http://web/', { headers: { 'x-encoding': encoding, ...more } })).text()
   for (const encoding of Object.keys(bodies).slice(0, -1)) t.equal(await read(encoding), 'text', encoding)
   t.equal(await read('gzip', { 'x-empty': 'yes' }), '')
-  await t.rejects(read('x-gzip'), /incomplete or damaged/)
+  for (const encoding of ['x-gzip', 'gzip,gzip']) await t.rejects(read(encoding), /incomplete or damaged/)
   await t.rejects(read('br,br,br,br,br,br'), /more than 5 encodings/)
 })
 
@@ -162,6 +169,7 @@ t.test('a request that an instance may have received is repeated only if that is
   const cases: readonly (readonly [FetchOptions, boolean])[] = [
     [{ method: 'GET' }, true],
     [{ method: 'PUT', body: 'a' }, true],
+    [{ method: 'PUT', body: new Blob(['a']) }, true],
     [{ method: 'DELETE' }, true],
     [{ method: 'PUT', body: stream('a') }, false],
     [{ method: 'POST' }, false],
@@ -237,6 +245,20 @@ t.test('an instance that does not complete the handshake is skipped', async t =>
   await until('the first instance was tried', () => connections === 1)
 })
 
+t.test('a request that has run out of instances looks for one that the watch has yet to report', async t => {
+  let ports = [closedPort]
+  const agent = await serve(t, ({ url }, response) => {
+    if (!url?.includes('index=')) response.end(JSON.stringify(healthEntries(ports)))
+  })
+  t.teardown(() => {
+    watchedServices.removeAll(`http://127.0.0.1:${agent}`)
+  })
+  const client = new Client({ address: `127.0.0.1:${agent}` })
+  await t.rejects(client.fetch('http://web/'), /ECONNREFUSED/)
+  ports = [(await echo(t)).port]
+  t.ok(await until('the new instance responds', () => client.fetch('http://web/')))
+})
+
 t.test('the error for a service without an instance names the service and muster explain', async t => {
   await t.rejects((await clientOf(t)).fetch('http://web/'), {
     name: 'ServiceError',
@@ -256,6 +278,7 @@ t.test('invalid arguments are rejected before any request', async t => {
     ['http://web.service.consul/', {}, /not a DNS name/],
     ['http://web/', { redirect: 'follow' }, /no option "redirect"/],
     ['http://web/', { timeout: 5 }, /no option "timeout"/],
+    ['http://web/', { signal: new AbortController() }, /must be an AbortSignal/],
     ['http://web/', AbortSignal.abort(), /only from an object/],
     ['http://web/', new Request('http://web/'), /only from an object/],
     ['http://web/', { body: 'a' }, /cannot have body/],

@@ -1,8 +1,11 @@
+import { once } from 'node:events'
+import net from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import type { Client } from '../../client/src/index.js'
 import { deferred } from '../../src/lib/async/deferred.js'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
 import { recordingClient } from './recording-client.js'
 
@@ -114,6 +117,15 @@ t.test('a heartbeat waits for the agent and for its check, warns once about each
   t.match(warnings.at(-1), /^cannot mark web critical: /)
 })
 
+t.test('stopping a heartbeat does not wait long for an agent that hangs', async t => {
+  const server = net.createServer()
+  const { client, warnings } = recordingClient(await listening(t, server))
+  const heartbeat = client.heartbeat('web')
+  await once(server, 'connection')
+  await heartbeat.stop()
+  t.strictSame(warnings, ['cannot mark web critical: the agent has not responded within 3 s'])
+})
+
 t.test('a heartbeat rejects invalid arguments', async t => {
   const { client } = recordingClient(1)
   const cases: readonly (readonly [unknown, unknown, RegExp])[] = [
@@ -121,6 +133,7 @@ t.test('a heartbeat rejects invalid arguments', async t => {
     ['', {}, /not a valid name/],
     ['web', { helth: () => false }, /no option "helth"/],
     ['web', () => false, /only from an object/],
+    ['web', { signal: 5000 }, /must be an AbortSignal/],
     ['web', { health: false }, /"health" must be a function/],
     ['web', { interval: 0 }, /between 10 milliseconds and 24 hours/],
     ['web', { interval: NaN }, /between 10 milliseconds and 24 hours/],

@@ -6,7 +6,7 @@ import { endpointOf, type InstanceList } from './instance-list.js'
 import { sendRequest, type Outcome } from './send-request.js'
 import type { ServiceRequest } from './service-request.js'
 import { toResponse } from './to-response.js'
-import type { WatchedService } from './watched-services.js'
+import type { WatchedService } from './watched-service.js'
 
 /** While there are other instances, an unreachable machine gets time for one lost packet. */
 const quickConnectMs = 2000
@@ -17,17 +17,23 @@ const lastConnectMs = 10_000
  * Sends a request to the instances of a service, each at most once, until one responds.
  * @throws ServiceError; AgentError if the instances are unknown; the signal's reason if it is aborted
  */
-export async function fetchService(request: ServiceRequest, { loaded, list }: WatchedService): Promise<Response> {
+export async function fetchService(request: ServiceRequest, service: WatchedService): Promise<Response> {
   const { signal, url } = request
-  await untilLoaded(loaded, signal)
+  const { list } = service
+  await unlessAborted(service.ready(), signal)
   const tried = new Set<string>()
+  let rechecked: readonly Instance[] | undefined
   let lastError: ServiceError | undefined
   for (;;) {
     signal?.throwIfAborted()
-    const healthy = list.healthy(performance.now())
+    const healthy = rechecked ?? list.healthy(performance.now())
     const untried = healthy.filter(instance => instance.port !== 0 && !tried.has(endpointOf(instance)))
     const instance = list.pick(untried, performance.now())
-    if (instance === undefined) throw lastError ?? noInstance(url.hostname, healthy)
+    if (instance === undefined) {
+      if (rechecked !== undefined) throw lastError ?? noInstance(url.hostname, healthy)
+      rechecked = (await unlessAborted(service.recheck(), signal)) ?? []
+      continue
+    }
     tried.add(endpointOf(instance))
     const outcome = await attempt(request, instance, untried.length > 1 ? quickConnectMs : lastConnectMs)
     if (outcome.kind === 'response') return respond(request, list, instance, outcome)
@@ -45,13 +51,15 @@ export async function fetchService(request: ServiceRequest, { loaded, list }: Wa
   }
 }
 
-async function untilLoaded(loaded: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-  let stopListening = (): void => undefined
-  const aborted = new Promise<void>(resolve => {
-    if (signal?.aborted === true) resolve()
-    else stopListening = onAbort(signal, resolve)
+/** Resolves with undefined as soon as the signal aborts. Other requests may share the work, so it goes on. */
+function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | undefined): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const onAborted = (): void => {
+      resolve(undefined)
+    }
+    if (signal?.aborted === true) onAborted()
+    work.finally(onAbort(signal, onAborted)).then(resolve, reject)
   })
-  await Promise.race([loaded, aborted]).finally(stopListening)
 }
 
 /** A healthy instance may close an idle connection just as it is reused, so that failure does not count. */

@@ -95,11 +95,11 @@ function whenConnected(outgoing: ClientRequest, callback: () => void): void {
 }
 
 function writeBody(outgoing: ClientRequest, body: ServiceRequest['body'], onError: (error: Error) => void): void {
-  if (!(body instanceof ReadableStream)) {
+  if (!(body instanceof ReadableStream || body instanceof Blob)) {
     outgoing.end(body)
     return
   }
-  const source = Readable.fromWeb(body)
+  const source = Readable.fromWeb(body instanceof Blob ? body.stream() : body)
   source.on('error', onError)
   outgoing.on('close', () => source.destroy())
   // The instance may respond before the first chunk.

@@ -1,11 +1,11 @@
 // Turns the arguments of `client.fetch` into a request that can be sent to any instance.
 import { validateHeaderValue } from 'node:http'
-import { optionsProblem, serviceProblem } from '../arguments.js'
+import { optionsProblem, serviceProblem, signalProblem } from '../arguments.js'
 
 export interface FetchOptions {
   readonly method?: string | undefined
   readonly headers?: RequestInit['headers'] | undefined
-  /** A stream or an async iterable is sent as it is read. Any other body is held in memory. */
+  /** A `Blob`, a stream or an async iterable is sent as it is read. Any other body is held in memory. */
   readonly body?: RequestInit['body'] | undefined
   /** Cancels the request, and the reading of the response. */
   readonly signal?: AbortSignal | null | undefined
@@ -18,7 +18,7 @@ export interface ServiceRequest {
   readonly url: URL
   readonly method: string
   readonly headers: Readonly<Record<string, string>>
-  readonly body: Uint8Array | ReadableStream<Uint8Array> | undefined
+  readonly body: Uint8Array | Blob | ReadableStream<Uint8Array> | undefined
   readonly signal: AbortSignal | undefined
   readonly servername: string
   /** Whether the request may be sent again after an instance may have received it. */
@@ -38,8 +38,7 @@ export async function serviceRequest(input: string | URL, options: FetchOptions)
   const { body: given = null, servername = url.hostname } = options
   // `Request` validates the method, and encodes the body.
   const request = new Request(url, { method, headers: validHeaders(options.headers), body: given, duplex: 'half' })
-  const body =
-    given === null || isStream(given) ? (request.body ?? undefined) : Buffer.from(await request.arrayBuffer())
+  const body = await bodyOf(given, request)
   return {
     url,
     method,
@@ -66,7 +65,7 @@ function serviceUrl(input: string | URL): URL {
 
 function validateOptions(url: URL, options: FetchOptions): void {
   const known = ['method', 'headers', 'body', 'signal', 'servername']
-  const problem = optionsProblem('fetch', withoutImplied(options), known)
+  const problem = optionsProblem('fetch', withoutImplied(options), known) ?? signalProblem(options.signal)
   if (problem !== undefined) throw new TypeError(problem)
   const { body, servername } = options
   if (/^\[object (?:Object|Array)\]$/.test(Object.prototype.toString.call(body)) && !isStream(body))
@@ -94,6 +93,12 @@ function validHeaders(given: FetchOptions['headers']): Headers {
   }
 }
 
+async function bodyOf(given: FetchOptions['body'], request: Request): Promise<ServiceRequest['body']> {
+  if (request.body === null) return undefined
+  if (given instanceof Blob) return given
+  return isStream(given) ? request.body : Buffer.from(await request.arrayBuffer())
+}
+
 const isStream = (body: unknown): boolean => Symbol.asyncIterator in Object(body)
 
 function headersOf(url: URL, given: Headers, body: ServiceRequest['body']): Record<string, string> {
@@ -104,6 +109,7 @@ function headersOf(url: URL, given: Headers, body: ServiceRequest['body']): Reco
   // Headers that were copied from another request may describe another body.
   headers.delete('transfer-encoding')
   if (body === undefined) headers.delete('content-length')
+  else if (body instanceof Blob) headers.set('content-length', String(body.size))
   else if (!(body instanceof ReadableStream)) headers.set('content-length', String(body.byteLength))
   else if (!headers.has('content-length')) headers.set('transfer-encoding', 'chunked')
   return Object.fromEntries(headers)

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { pipeline, type Readable, type Transform } from 'node:stream'
-import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
+import { createBrotliDecompress, createGunzip, createInflate, type Zlib } from 'node:zlib'
 import type { ServiceRequest } from './service-request.js'
 
 /** A body of this size is read even if the caller ignores it, so that its connection returns to the pool. */
@@ -9,7 +9,9 @@ const statusesWithoutBody = [204, 205, 304]
 /** The limit of the global `fetch`. Each decoder costs memory. */
 const maxEncodings = 5
 
-const decoders = new Map<string, () => Transform>([
+type Decoder = Transform & Zlib
+
+const decoderFactories = new Map<string, () => Decoder>([
   ['gzip', createGunzip],
   ['x-gzip', createGunzip],
   ['deflate', createInflate],
@@ -31,24 +33,35 @@ export function toResponse(
     for (const value of values) headers.append(name, value)
   const hasBody = method !== 'HEAD' && !statusesWithoutBody.includes(status)
   if (!hasBody) message.resume()
-  const body = hasBody ? toWebStream(decoded(message), bodyError) : null
+  const body = hasBody ? bodyOf(message, bodyError) : null
   return Object.defineProperty(new Response(body, { status, statusText, headers }), 'url', { value: url.href })
 }
 
 /** As with the global `fetch`, a body with an unknown encoding is returned as it is. */
-function decoded(message: IncomingMessage): Readable {
-  if (message.headers['content-length'] === '0') return message
-  const encodings = message.headers['content-encoding']?.toLowerCase().split(',') ?? []
+function decodersOf({ headers }: IncomingMessage): readonly Decoder[] {
+  const encodings = headers['content-encoding']?.toLowerCase().split(',') ?? []
   if (encodings.length > maxEncodings) throw new Error(`the response has more than ${maxEncodings} encodings`)
-  const steps = encodings.reverse().map(encoding => decoders.get(encoding.trim()))
-  if (!steps.every(step => step !== undefined)) return message
-  // The reader of the last stream gets any error.
-  return steps.reduce<Readable>((source, create) => pipeline(source, create(), () => undefined), message)
+  const factories = encodings.reverse().map(encoding => decoderFactories.get(encoding.trim()))
+  return factories.every(create => create !== undefined) ? factories.map(create => create()) : []
+}
+
+async function* decodedChunks(
+  message: IncomingMessage,
+  decoders: readonly Decoder[],
+): AsyncGenerator<Uint8Array, void> {
+  try {
+    // The reader of the last stream gets any error.
+    yield* decoders.reduce<Readable>((source, decoder) => pipeline(source, decoder, () => undefined), message)
+  } catch (error) {
+    // Some servers name an encoding for an empty body, which a decoder reports as truncated.
+    const isEmpty = (error as NodeJS.ErrnoException).code === 'Z_BUF_ERROR' && decoders[0]?.bytesWritten === 0
+    if (!isEmpty) throw error
+  }
 }
 
 /** `Readable.toWeb` cannot replace an error, and in Node.js 20 it can throw after the reader has cancelled. */
-function toWebStream(source: Readable, bodyError: (cause: unknown) => unknown): ReadableStream<Uint8Array> {
-  const chunks: AsyncIterator<Uint8Array, undefined> = source[Symbol.asyncIterator]()
+function bodyOf(message: IncomingMessage, bodyError: (cause: unknown) => unknown): ReadableStream<Uint8Array> {
+  const chunks = decodedChunks(message, decodersOf(message))
   let isCancelled = false
   return new ReadableStream<Uint8Array>(
     {
@@ -63,7 +76,8 @@ function toWebStream(source: Readable, bodyError: (cause: unknown) => unknown): 
       },
       cancel() {
         isCancelled = true
-        source.destroy()
+        message.destroy()
+        void chunks.return()
       },
     },
     new ByteLengthQueuingStrategy({ highWaterMark: readAheadBytes }),

@@ -1,103 +1,54 @@
-// The lists of instances that `client.fetch` picks from. The clients of a process share them.
-import { AgentError, withContext } from '../agent-error.js'
+// The services that `client.fetch` has called. The clients of a process share them.
 import type { Agent } from '../agent.js'
-import type { Instance } from '../instance.js'
-import { backOff, pause } from '../pause.js'
 import type { Warn } from '../retries.js'
-import { lookup, ServiceWatch } from '../service-watch.js'
-import { InstanceList } from './instance-list.js'
+import { WatchedService, type ServiceTimings, type WatchSlots } from './watched-service.js'
 
-export interface WatchLimits {
+export interface WatchLimits extends ServiceTimings {
   /** Each watch holds one of the 200 connections that an agent accepts from an address. */
   readonly maxWatches: number
-  /** A watch ends when no request has used it for this long. */
-  readonly idleMs: number
-  /** How long the first request for a service waits for an agent that is restarting. */
-  readonly agentWaitMs: number
+  /** The services whose instances are cached, with or without a watch. */
+  readonly maxServices: number
 }
 
-const defaultLimits: WatchLimits = { maxWatches: 32, idleMs: 5 * 60_000, agentWaitMs: 5000 }
-
-export interface WatchedService {
-  /** Resolves once `list` has the instances. Rejects with an AgentError if the agent does not list them. */
-  readonly loaded: Promise<void>
-  readonly list: InstanceList
-}
-
-interface Entry {
-  readonly service: WatchedService
-  readonly agent: Agent
-  readonly ended: AbortController
-  readonly idleTimer: NodeJS.Timeout
+const defaultLimits: WatchLimits = {
+  maxWatches: 32,
+  maxServices: 1000,
+  idleMs: 60_000,
+  agentWaitMs: 5000,
+  maxAgeMs: 1000,
+  lookupWaitMs: 1000,
 }
 
 export class WatchedServices {
   readonly #limits: WatchLimits
-  /** The least recently used entry comes first. */
-  readonly #entries = new Map<string, Entry>()
+  readonly #slots: WatchSlots
+  /** The least recently used service comes first. */
+  readonly #services = new Map<string, WatchedService>()
 
   constructor(limits = defaultLimits) {
     this.#limits = limits
+    this.#slots = { free: limits.maxWatches }
   }
 
-  /** Returns a service, and starts to watch it if necessary. The requests that hold a service outlast its watch. */
   use(agent: Agent, name: string, warn: Warn): WatchedService {
     const key = `${name} ${agent.identity}`
-    const entry = this.#entries.get(key) ?? this.#start(key, agent, name, warn)
-    this.#entries.delete(key)
-    this.#entries.set(key, entry)
-    entry.idleTimer.refresh()
-    const [oldest] = this.#entries.keys()
-    if (oldest !== undefined && this.#entries.size > this.#limits.maxWatches) this.#end(oldest)
-    return entry.service
+    const service = this.#services.get(key) ?? new WatchedService(agent, name, this.#limits, this.#slots, warn)
+    this.#services.delete(key)
+    this.#services.set(key, service)
+    const [oldest] = this.#services.keys()
+    if (oldest !== undefined && this.#services.size > this.#limits.maxServices) this.#remove(oldest)
+    return service
   }
 
-  /** Ends the watches of an agent that will not return. */
-  endAll(agentLabel: string): void {
-    for (const [key, { agent }] of this.#entries) if (agent.label === agentLabel) this.#end(key)
+  /** Removes the services of an agent that will not return. */
+  removeAll(agentLabel: string): void {
+    for (const [key, { agent }] of this.#services) if (agent.label === agentLabel) this.#remove(key)
   }
 
-  #start(key: string, agent: Agent, name: string, warn: Warn): Entry {
-    const ended = new AbortController()
-    const end = (): void => {
-      if (!ended.signal.aborted) this.#end(key)
-    }
-    const list = new InstanceList()
-    const loaded = firstList(agent, name, this.#limits.agentWaitMs).then(instances => {
-      list.update(instances)
-    })
-    const follow = async (): Promise<void> => {
-      const watch = new ServiceWatch(agent, name, { signal: ended.signal }, warn, { isBackground: true })
-      watch.on('fresh', () => {
-        list.updateAfterOutage(watch.instances, performance.now())
-      })
-      for await (const instances of watch) list.update(instances)
-    }
-    // After a failure, the next request looks the service up again, and gets the error.
-    loaded.then(follow).catch(end)
-    return { service: { loaded, list }, agent, ended, idleTimer: setTimeout(end, this.#limits.idleMs).unref() }
-  }
-
-  #end(key: string): void {
-    const entry = this.#entries.get(key)
-    this.#entries.delete(key)
-    entry?.ended.abort()
-    clearTimeout(entry?.idleTimer)
+  #remove(key: string): void {
+    this.#services.get(key)?.close()
+    this.#services.delete(key)
   }
 }
 
 export const watchedServices = new WatchedServices()
-
-/** A lookup waits in a queue, so a burst of requests for many services opens few connections. */
-async function firstList(agent: Agent, name: string, waitMs: number): Promise<readonly Instance[]> {
-  const deadline = performance.now() + waitMs
-  for (let failures = 0; ; failures++) {
-    try {
-      return await lookup(agent, name, {})
-    } catch (error) {
-      if (!(error instanceof AgentError)) throw error
-      if (error.refused || performance.now() >= deadline) throw withContext(`cannot look up ${name}`, error)
-      await pause(backOff(Math.min(failures, 2)))
-    }
-  }
-}

@@ -23,7 +23,7 @@ export function findMuster(directory: string, searchPath: string): Command {
     .find(file => isFile(file, fs.constants.X_OK))
   if (program === undefined)
     throw new Error(
-      'cannot find muster in node_modules or on the PATH; install the package muster-sd in your project, or add the directory of the muster command to the PATH',
+      'cannot find muster in node_modules or on the PATH; add the bin directory of your clone to the PATH, or install muster in your project with "npm install git+file:///PATH/TO/CLONE"',
     )
   return [program]
 }

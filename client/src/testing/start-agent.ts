@@ -78,7 +78,7 @@ async function prepareDirectory(files: ConfigFiles, muster: Command, env: NodeJS
 function testAgent(agent: AgentProcess, { httpAddress, dnsAddress }: AgentAddresses): TestAgent {
   const stop = (): Promise<void> => {
     // A later agent may get the same port, and must not inherit these instances.
-    watchedServices.endAll(`http://${httpAddress}`)
+    watchedServices.removeAll(`http://${httpAddress}`)
     return agent.stop()
   }
   return { client: new Client({ address: httpAddress }), httpAddress, dnsAddress, stop, [Symbol.asyncDispose]: stop }
