@@ -97,11 +97,11 @@ t.test("HTTPS verifies the service's name or the given one", async t => {
 t.test('the process exits while a watch waits for a change, and while it waits to retry', async t => {
   for (const isAgentFailing of [false, true]) {
     let watches = 0
-    const agent = http.createServer((request, response) => {
-      const isWatch = /index=/.test(request.url ?? '')
+    const agent = http.createServer(({ url = '' }, response) => {
+      const isWatch = url.includes('index=')
       if (isWatch) watches++
       if (isWatch && isAgentFailing) response.writeHead(500).end()
-      else if (!/index=1/.test(request.url ?? '')) response.writeHead(200, { 'x-consul-index': 1 }).end('[]')
+      else if (!url.includes('index=1')) response.writeHead(200, { 'x-consul-index': 1 }).end('[]')
     })
     const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${await listening(t, agent)}` }
     const args = [builtProgram('test/client/fetch-program'), 'http://web/']

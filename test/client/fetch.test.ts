@@ -245,7 +245,7 @@ t.test('an instance that does not complete the handshake is skipped', async t =>
   await until('the first instance was tried', () => connections === 1)
 })
 
-t.test('a request that has run out of instances looks for one that the watch has yet to report', async t => {
+t.test('a request that has run out of instances finds one that the watch has yet to report', async t => {
   let ports = [closedPort]
   const agent = await serve(t, ({ url }, response) => {
     if (!url?.includes('index=')) response.end(JSON.stringify(healthEntries(ports)))
