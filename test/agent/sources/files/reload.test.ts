@@ -49,13 +49,16 @@ t.test('reloading equivalent config files changes nothing and writes nothing to 
 
 t.test('a config error retains the time of its first occurrence across reloads', async t => {
   const at = agentDirs(t, { 'web.json': web })
-  const { agent } = await startNode(t, at)
+  let offset = 0
+  const { agent } = await startNode(t, at, { clock: { ...systemClock, now: () => systemClock.now() + offset } })
   at.write('web.json', '{"service": {"nmae": "web"}}')
   const { at: first, diagnostics } = await agent.reload('api')
   t.ok(diagnostics.length > 0)
   t.ok(diagnostics.every(({ since }) => since === first))
   at.write('web.json', '\n{"service": {"nmae": "web"}}')
   at.write('more.json', '{"service": {"nmae": "more"}}')
+  // Two reloads can happen within one millisecond.
+  offset = 1000
   const later = await agent.reload('api')
   t.ok(later.at > first)
   for (const { at: origin, since } of later.diagnostics)
