@@ -1,11 +1,9 @@
 import assert from 'node:assert'
 import t from 'tap'
 import { followService } from '../../../src/checks/schema/index.js'
-import { decide } from '../../../src/config/decide/decide.js'
-import { noMemory } from '../../../src/config/decide/memory.js'
 import type { Cause } from '../../../src/config/decide/occasion.js'
-import { decodeMemory } from '../../../src/config/decode-memory.js'
-import { edited, emptyDisk, occasion, store, type Edit } from './fake-disk.js'
+import type { Edit } from './fake-disk.js'
+import { agent } from './scenarios.js'
 
 /** A load: its cause, its time in ms, the edit before it, and the IDs of the services that then run. */
 type Row = readonly [cause: Cause, now: number, edit: Edit, running: string]
@@ -82,20 +80,6 @@ for (const [title, rows] of Object.entries(cases))
     for (const [cause, now, edit, running] of rows)
       t.equal([...load(cause, now, edit).declared.services.keys()].sort().join(' '), running, `${cause} at ${now}`)
   })
-
-/** Returns a function that applies an edit to one agent, and returns the load. */
-function agent() {
-  const stored = new Map<string, string>()
-  let disk = emptyDisk()
-  let memory = noMemory
-  return (cause: Cause, now: number, edit: Edit) => {
-    disk = edited(disk, edit)
-    const decision = decide(cause === 'start' ? decodeMemory(stored, disk) : memory, disk, occasion(cause, now))
-    memory = decision.memory
-    store(stored, decision.writes)
-    return decision.load
-  }
-}
 
 void t.test('a half-written HCL file never becomes the last valid version', async t => {
   const load = agent()
