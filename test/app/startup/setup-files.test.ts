@@ -10,6 +10,7 @@ import { agentFlags, previousSettingsKey, type ConfigLoad } from '../../../src/c
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { fieldsOf, without } from '../../../src/lib/data/plain-data.js'
 import { parseFlags } from '../../../src/lib/process/flags.js'
+import { shellWord } from '../../../src/lib/text/shell-word.js'
 import { openCatalog, uuid } from '../../catalog/samples.js'
 import { newEnrollment } from '../../config/enrolled-history.js'
 import { testKeys } from '../../support/identity.js'
@@ -126,6 +127,49 @@ void t.test('a file of init that the agent never started with is not retained', 
     t.notOk(source.plan(0).settings?.acl.enabled)
   })
   t.notOk((await run()).settings.acl.enabled)
+})
+
+void t.test('a file that only has the name of the file of init is not retained', async t => {
+  const { run, remove } = openMachine(t, { [init]: { log_level: 'debug' } })
+  await run()
+  remove(init)
+  t.equal((await run()).settings.log.level, 'info')
+})
+
+void t.test("the package's files are not retained if another file than that of init enables ACLs", async t => {
+  const { run, remove } = openMachine(t, { 'acl.json': { acl } })
+  await run()
+  remove(version)
+  t.equal((await run()).settings.consulVersion, '1.10')
+})
+
+void t.test('the warning about a missing file lists its settings, and the copy to restore', async t => {
+  for (const [content, keys, hasToken] of [
+    [{ encrypt: testKeys.one }, 'encrypt', false],
+    [{ server: true, acl }, 'server, acl', true],
+  ] as const) {
+    const { conf, dataDir, run, remove } = openMachine(t, { [init]: content })
+    await run()
+    remove(init)
+    const warning = (await run()).diagnostics.find(({ code }) => code === 'settings-retained')
+    const copies = path.join(dataDir, 'config/setup')
+    const copy = fs.readdirSync(copies).find(name => name.endsWith(init)) ?? ''
+    const paths = [path.join(copies, copy), path.join(conf, init)].map(shellWord).join(' ')
+    t.match(warning, { severity: 'warning', message: `retains its settings for ${keys}`, hint: paths })
+    t.equal(warning?.hint?.includes('replace initial_management'), hasToken)
+  }
+})
+
+void t.test('a missing file is reported in its own config directory, if there are several', async t => {
+  const { conf, run, remove } = openMachine(t)
+  const flags = [`-config-dir=${temporaryDirectory(t, { 'db.json': '{}' })}`, `-config-dir=${conf}`]
+  await run(undefined, flags)
+  remove(init)
+  const { diagnostics } = await run(undefined, flags)
+  t.strictSame(
+    diagnostics.map(({ at }) => at?.file),
+    [path.join(conf, init)],
+  )
 })
 
 void t.test('the settings are retained in another config directory', async t => {
