@@ -5,9 +5,11 @@ import { LocalState } from '../../../src/agent/local-state.js'
 import { Reconciler } from '../../../src/agent/reconcile/reconciler.js'
 import { restoreRecords } from '../../../src/agent/reconcile/record-store.js'
 import { Registrations } from '../../../src/agent/registrations.js'
+import type { ServiceSource } from '../../../src/agent/sources/source.js'
 import type { CheckRunner, ResumedState } from '../../../src/checks/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../../src/config/index.js'
 import { SecretValues } from '../../../src/lib/text/secret-values.js'
+import type { CheckStatus } from '../../../src/model/catalog/health.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
@@ -18,12 +20,15 @@ interface Options {
   readonly clock?: FakeClock
   readonly bootId?: string | undefined
   readonly secrets?: SecretValues
+  /** The status that the catalog has for each service and the node. Default: critical. */
+  readonly published?: CheckStatus
+  readonly sources?: readonly ServiceSource[]
 }
 
 const byId = <Definition extends { id: string }>(definitions: readonly Definition[]) =>
   new Map(definitions.map(one => [one.id, { definition: one, origin: { file: `${one.id}.json`, line: 1, column: 1 } }]))
 
-const declarationsOf = (definitions: Definitions) => ({
+export const declarationsOf = (definitions: Definitions) => ({
   services: byId(definitions.filter(one => 'checks' in one)),
   checks: byId(definitions.filter(one => 'serviceId' in one)),
 })
@@ -43,17 +48,21 @@ export function startReconciler(definitions: Definitions, options: Options = {})
   const inputs = {
     records: restoreRecords(restored, clock),
     nodeAddress: '192.0.2.1',
-    sources: () => [],
+    sources: () => options.sources ?? [],
   }
-  const health = new HealthState(local, () => 'critical')
+  const health = new HealthState(local, () => options.published ?? 'critical')
   const deps = { local, health, runner, states, persistence, clock, secrets, log }
-  const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing, onApplied: nothing })
+  const applied: string[] = []
+  const onApplied = (serviceIds: Iterable<string>) => applied.push(...serviceIds)
+  const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing, onApplied })
   reconciler.reconcileFiles(declarationsOf(definitions))
   states.discardPersisted()
   return {
     ...deps,
     reconciler,
     started,
+    /** The service IDs that the reconciler has reported as changed. */
+    applied,
     registrations: new Registrations({ ...deps, reconciler, onReconciled: nothing }),
     declare: (...next: Definitions): void => {
       reconciler.reconcileFiles(declarationsOf(next))
