@@ -1,11 +1,13 @@
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { retainedCheckProblems } from '../../../src/app/problems/check-problems.js'
+import { serviceFromApi } from '../../../src/config/index.js'
+import { settingsWith } from '../../http/support/settings.js'
 import { callerAllowed } from '../../support/caller.js'
 import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
 import { agentDirs, startNode } from '../node.js'
-import { startReconciler } from './reconciling.js'
+import { declarationsOf, startReconciler } from './reconciling.js'
 
 const web = service('web', { checks: [check('alive')] })
 const probe = check('probe', { serviceId: 'web' })
@@ -50,6 +52,54 @@ t.test('a repair corrects the local state with a warning, and ends no override',
   reconciler.repair()
   t.strictSame([[...local.services().keys()], checksOf('web')], [['web'], both])
   t.match(log.lines, [{ level: 'warn', message: /^repaired/, fields: { entries: 'service stray, check probe' } }])
+})
+
+t.test('a repair finds no difference in maintenance mode, or in a check that has lost its ID', async t => {
+  const { reconciler, registrations, log } = startReconciler([web, service('db')])
+  await registrations.setMaintenance(undefined, true, '')
+  await registrations.setMaintenance('web', true, '')
+  await registrations.registerCheck(check('alive', { serviceId: 'db' }))
+  reconciler.repair()
+  t.strictSame(log.messages('warn'), [])
+})
+
+t.test('a change from a file names that file as its cause', async t => {
+  const { declare, local } = startReconciler([service('old')])
+  const causes = new Set<string | undefined>()
+  local.subscribe(() => causes.add(local.cause?.reason))
+  declare(service('new'))
+  t.strictSame([...causes], ['from new.json:1', 'no longer declared in old.json:1'])
+})
+
+t.test('a reload reports a service as changed if it is new, or gains or loses a check', async t => {
+  const { reconciler, applied } = startReconciler([])
+  const { services, checks } = declarationsOf([
+    service('a'),
+    service('b'),
+    service('c'),
+    check('x', { serviceId: 'a' }),
+  ])
+  reconciler.reconcileFiles({ services, checks })
+  applied.length = 0
+  const edit = declarationsOf([service('d'), check('x', { serviceId: 'b' })])
+  reconciler.reconcileFiles({ services: new Map([...services, ...edit.services]), checks: edit.checks })
+  t.strictSame([...new Set(applied)].sort(), ['a', 'b', 'd'])
+})
+
+t.test('a comparison of only the affected services applies the edit of a separate check', async t => {
+  const { reconciler, local } = startReconciler([web, probe])
+  const { services } = reconciler.files.declarations
+  const { checks } = declarationsOf([{ ...probe, notes: 'edited' }])
+  reconciler.reconcileFiles({ services, checks }, () => false, 'affected')
+  t.equal(local.checks().get('probe')?.notes, 'edited')
+})
+
+t.test('a relative check runs against the current port of its service', async t => {
+  const define = (Port: number) =>
+    serviceFromApi({ Name: 'web', Port, Check: { HTTP: '/health', Interval: '1s' } }, settingsWith(), '')
+  const { declare, local } = startReconciler([define(80)])
+  declare(define(81))
+  t.match(local.checks().get('service:web')?.definition?.kind, { url: 'http://192.0.2.1:81/health' })
 })
 
 t.test('a full sync repairs the local state, and reads no edit without auto_reload_config', async t => {

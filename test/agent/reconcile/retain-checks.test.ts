@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { openPersistence } from '../../../src/agent/index.js'
+import { fileKind } from '../../../src/agent/sources/files/kind.js'
 import { serviceFromApi } from '../../../src/config/index.js'
 import { SecretValues } from '../../../src/lib/text/secret-values.js'
 import { settingsWith } from '../../http/support/settings.js'
@@ -57,6 +58,7 @@ t.test('maintenance mode and the checks of clients outlast the file of their ser
     [['delete', 59, 'copy', 600, 'restart with the file'], 'repair'],
     [['delete', 30, 'restart', 29, 'copy'], 'repair'],
     [['delete', 30, 'restart', 30, 'copy'], undefined],
+    [[600, 'delete', 30, 'restart', 30, 'copy'], undefined],
     [['delete', 59, 'restart with the file'], 'repair'],
     [['delete', 60, 'restart with the file'], undefined],
     [[600, 'restart', 59, 'copy'], 'repair'],
@@ -83,6 +85,35 @@ t.test('maintenance mode outlasts a registration of the client library by an hou
     const notes = await notesAfter(t, ['start the app', 'delete', ...steps, 'start the app'])
     t.strictSame(notes, [expected, undefined], steps.join(', '))
   }
+})
+
+t.test("the client library takes over the maintenance mode of a deleted file, but not a client's check", async t => {
+  t.strictSame(await notesAfter(t, ['delete', 'start the app']), ['repair', undefined])
+})
+
+t.test('a check that is dropped after the hour is logged with its service and the reason', async t => {
+  const { registrations, declare, clock, log } = startReconciler([web])
+  await registrations.registerCheck(check('extra', { serviceId: 'web' }))
+  declare()
+  await clock.advance(minutes(60))
+  declare()
+  const fields = { check: 'extra', service: 'web', reason: 'absent for an hour' }
+  t.match(log.lines, [{ level: 'warn', message: /^dropped a persisted check/, fields }])
+})
+
+t.test('an overridden service retains the newest version of a declared check, unless it was removed', async t => {
+  const probe = check('probe', { serviceId: 'web' })
+  const declared = service('web', { checks: [check('alive')] })
+  const { registrations, declare, local } = startReconciler([declared, probe])
+  await registrations.registerService({ ...registration, definition: { ...web, port: 81 } })
+  t.equal(local.checks().get('probe')?.origin.source, fileKind, 'the file has the check while it exists')
+  await registrations.removeCheck('alive')
+  declare(declared, { ...probe, notes: 'edited' })
+  declare()
+  t.strictSame(
+    [...local.checks().values()].map(({ id, notes }) => `${id} ${notes}`),
+    ['probe edited'],
+  )
 })
 
 t.test('an overridden service retains the checks that go together with its declaration', async t => {
@@ -122,4 +153,18 @@ t.test("a registration never persists a file's script, secret or token", async t
   const second = start(dataDir, [])
   await second.persistence.close()
   t.strictSame(second.checksOf('web'), ['service:web:1 critical', 'service:web:2 critical', 'service:web:3 passing'])
+})
+
+t.test("a client's own script is persisted, and a file's advisory script stays advisory", async t => {
+  const dataDir = temporaryDirectory(t)
+  const script = { Args: ['/bin/probe'], Interval: '1s' }
+  const define = (Name: string, Check: object) => serviceFromApi({ Name, Check }, settingsWith(), '')
+  const first = start(dataDir, [define('web', { ...script, Advisory: true })])
+  await first.registrations.registerService(registration)
+  await first.registrations.registerService({ ...registration, definition: define('db', script) })
+  await first.persistence.close()
+  const { local, persistence } = start(dataDir, [])
+  await persistence.close()
+  t.match(local.checks().get('service:db')?.definition, { kind: { type: 'script' } })
+  t.match(local.checks().get('service:web')?.definition, { advisory: true, notes: /was not persisted/ })
 })
