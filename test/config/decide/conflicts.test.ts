@@ -79,12 +79,12 @@ void t.test('the error for a duplicate goes to the newer file, whatever the kind
   }
 })
 
-void t.test('the hint for a duplicate names no previous content if the other file still shows the ID', async t => {
+void t.test('the hint for a duplicate names no last valid version if the other file still shows the ID', async t => {
   for (const edit of [{}, { 'a.json': { service: { name: 'web', port: -1 } } }]) {
     const load = agent()
     load('start', 0, { 'a.json': services('web') })
     const { diagnostics } = load('reload', 10, { ...edit, 'b.json': services('web') })
-    t.match(diagnostics.find(({ code }) => code === 'duplicate-id')?.hint, /^(?!the previous content)/)
+    t.match(diagnostics.find(({ code }) => code === 'duplicate-id')?.hint, /^(?!the last valid version)/)
   }
 })
 

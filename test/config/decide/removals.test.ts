@@ -93,7 +93,7 @@ const cases: Readonly<Record<string, readonly Step[]>> = {
     ['file-event', 10, { 'b.json': '{' }, 'web'],
     ['file-event', 5000, { 'a.json': {}, 'b.json': '' }, ''],
   ],
-  'a file that was deleted during a restart has no last good content': [
+  'a file that was deleted during a restart has no last valid version': [
     ['start', 0, { 'a.json': web }, 'web'],
     ['start', 0, { 'a.json': undefined }, ''],
     ['reload', 10, { 'a.json': '' }, ''],
@@ -115,7 +115,7 @@ const cases: Readonly<Record<string, readonly Step[]>> = {
     ['timer', 2010, {}, 'db'],
     ['file-event', 2500, { 'a.hcl': hcl('db', 'api') }, 'api db'],
   ],
-  'an HCL file that has settled becomes the last good content': [
+  'an HCL file that has settled becomes the last valid version': [
     startHcl,
     ['file-event', 10, { 'a.hcl': hcl('db') }, 'db web'],
     ['timer', 2010, {}, 'db'],

@@ -37,7 +37,7 @@ void t.test('an unchanged file with settings is not held back while other settin
   ])
 })
 
-void t.test('a new check_output_max_size also applies to the last good content of a rejected file', async t => {
+void t.test('a new check_output_max_size also applies to the last valid version of a rejected file', async t => {
   for (const rejected of [{ service: { name: 'db', port: -1 } }, services('web')]) {
     const load = agent()
     load('start', 0, { 'a.json': services('web'), 'c.json': checkOf('web') })
@@ -123,7 +123,7 @@ void t.test('a damaged record of the previous settings is ignored', async t => {
   }
 })
 
-void t.test('the last good contents of an earlier release merge in the order of the command line', async t => {
+void t.test('the last valid versions of an earlier release merge in the order of the command line', async t => {
   const stored = new Map(['a/1.json', 'z/2.hcl', '-removals', 'm.json', 'z/1.json'].map(path => [path, '']))
   t.strictSame(
     readPreviousSettings(stored, ['z', 'm.json', 'a'], undefined)?.files.map(({ path, format }) => `${path} ${format}`),
