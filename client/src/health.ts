@@ -74,8 +74,11 @@ export async function sendReport(
   report: HealthReport,
   signal?: AbortSignal,
 ): Promise<void> {
-  const body = JSON.stringify(report)
-  await agent.request(`agent/check/update/${pathPart(checkId)}`, { method: 'PUT', body, signal, isRepeatable: true })
+  const id = pathPart(checkId).replaceAll('%3A', ':')
+  const request = { method: 'PUT', signal, isRepeatable: true } as const
+  // `fail` would put the output into the URL, which is limited in size and may be logged.
+  if (report.Status === 'passing') await agent.request(`agent/check/pass/${id}`, request)
+  else await agent.request(`agent/check/update/${id}`, { ...request, body: JSON.stringify(report) })
 }
 
 /** For an unknown check, muster and Consul 1.10 return 500, and later versions of Consul return 404. */

@@ -20,6 +20,7 @@ const minIntervalSeconds = 0.01
 const maxIntervalSeconds = 24 * 3600
 /** An agent that hangs must not use up the ten seconds that Docker gives a container to stop. */
 const stopSeconds = 3
+const stoppedReport = { Status: 'critical', Output: 'the heartbeat was stopped' } as const
 
 /** Reports to a TTL check, and keeps the process running, until it is stopped. */
 export class Heartbeat implements AsyncDisposable {
@@ -98,12 +99,7 @@ export class Heartbeat implements AsyncDisposable {
 
   async #reportStopped(): Promise<void> {
     try {
-      await sendReport(
-        this.#agent,
-        this.#checkId,
-        { Status: 'critical', Output: 'the heartbeat was stopped' },
-        this.#overdue.signal,
-      )
+      await sendReport(this.#agent, this.#checkId, stoppedReport, this.#overdue.signal)
     } catch (error) {
       if (!(error instanceof AgentError)) throw error
       this.#warn(withContext(`cannot mark ${this.#checkId} critical`, error))

@@ -110,7 +110,7 @@ t.test('the client library throws for a service that is invalid or belongs to a 
 t.test('a client library registration reports a denial once, and retries', async t => {
   const stub = await startApiStub(t, {
     'PUT /v1/agent/service/register': {},
-    'PUT /v1/agent/check/update/service%3Aweb': {},
+    'PUT /v1/agent/check/pass/service:web': {},
     'GET /v1/agent/service/web': { status: 403, body: 'ACL not found' },
   })
   const { client, warnings } = recordingClient(stub.port)
