@@ -245,6 +245,14 @@ t.test('an instance that does not complete the handshake is skipped', async t =>
   await until('the first instance was tried', () => connections === 1)
 })
 
+t.test('an instance is not blamed for the time in which this process was blocked', async t => {
+  const client = await clientOf(t, (await echo(t)).port, closedPort)
+  await client.fetch('http://web/', { headers: { connection: 'close' } })
+  // The kernel completes the connection meanwhile, but Node.js then runs the timers first.
+  setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100))
+  t.equal(await (await client.fetch('http://web/')).text(), 'GET / ')
+})
+
 t.test('a request that has run out of instances finds one that the watch has yet to report', async t => {
   let ports = [closedPort]
   const agent = await serve(t, ({ url }, response) => {

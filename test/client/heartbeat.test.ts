@@ -21,6 +21,7 @@ const untilState = (agent: AgentProcess, id: string, state: string) =>
 
 t.test('heartbeats report to a check that a file declares', async t => {
   const agent = await startAgent(t, {
+    dev: true,
     conf: Object.fromEntries([
       ...['verdicts', 'signal'].map(id => [`${id}.json`, declared(id)] as const),
       ['hanging.json', declared('hanging', '1s')] as const,

@@ -41,7 +41,10 @@ export function sendRequest(request: ServiceRequest, instance: Instance, connect
       outgoing.destroy()
     }
     const connectTimer = setTimeout(() => {
-      fail(new Error(`no connection within ${connect.timeoutMs / 1000} s`))
+      // If this process was blocked, the connection may be ready. Node.js runs timers before it polls its sockets.
+      setImmediate(() => {
+        if (state === 'connecting') fail(new Error(`no connection within ${connect.timeoutMs / 1000} s`))
+      })
     }, connect.timeoutMs)
     const stopListening = onAbort(signal, () => {
       fail(new Error('the request was aborted'))
