@@ -38,7 +38,7 @@ t.test('heartbeats report to a check that a file declares', async t => {
       [() => 0, 'passing'],
       [() => Promise.resolve(false), 'critical: "health" returned false'],
       [() => JSON.parse('') as unknown, 'critical: Unexpected end of JSON input'],
-      [() => Promise.reject(null as unknown as Error), 'critical: null'],
+      [() => Promise.reject(JSON.parse('null') as Error), 'critical: null'],
       [() => Promise.reject(new Error('x'.repeat(2 ** 20))), 'critical: xxx'],
       [() => true, 'passing'],
     ]
