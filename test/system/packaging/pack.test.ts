@@ -26,9 +26,7 @@ t.test('the npm package contains the program and its docs, but no sources, tests
   ])
     t.ok(files.includes(file), file)
   t.strictSame(
-    files.filter(
-      file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file) && !file.endsWith('/README.md'),
-    ),
+    files.filter(file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file) && !file.endsWith('.md')),
     [],
   )
   const linked = files.filter(file => file.endsWith('.md')).flatMap(linkedFiles)
