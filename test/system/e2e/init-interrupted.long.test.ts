@@ -22,7 +22,8 @@ requests=0 completed=
 while [ -z "$completed" ]; do
   rm -rf data conf/10-init.json5 .config && start && curl -sf -X PUT -d blue 127.0.0.1:8500/v1/kv/color
   if interrupted_init $((++requests)); then completed=yes; fi
-  muster init > /dev/null
+  # The first run may have made the agent restart, which closes its port for a moment.
+  muster init > /dev/null 2> err || { grep 'no agent answers' err && muster ready -wait=60s -level=started && muster init; }
   [ "$(lookup) $(muster kv get color) $(muster acl token list | grep -c 'Bound Node')" = '10.0.0.1 blue 3' ]
   stop
 done
