@@ -154,6 +154,9 @@ t.test('a revision is not blamed for a dead service that returns, but for a fail
   }
   t.match(await status(agent, 'aaa'), { code: 0 })
   await stop('dead')
+  // The gate polls the checks and reads coarse file times, so it may blame a failure that is only a moment older.
+  const failedAt = performance.now()
+  await until('the failure is a second old', () => performance.now() - failedAt > 1000)
   await agent.api('/v1/agent/service/deregister/dead', { method: 'PUT' })
   deploy(agent, 'bbb')
   await untilFailing(agent, 'bbb', /service "dead" is overridden/)
