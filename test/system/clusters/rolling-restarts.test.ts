@@ -29,7 +29,7 @@ function repeat(pause: number, minRuns: number, run: () => Promise<string | unde
 function pollDns(client: ClusterAgent) {
   const resolver = new Resolver({ timeout: 2000, tries: 1 })
   resolver.setServers([`${client.address}:8600`])
-  return repeat(10, 101, () =>
+  return repeat(10, 0, () =>
     resolver.resolveSrv('web.service.consul').then(
       answer => (answer.length === 1 ? undefined : `${answer.length} answers`),
       (error: unknown) => String(error),
@@ -101,6 +101,7 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
   }
   const { wrong, done } = await stopDns()
   t.strictSame(wrong, [], `${done} queries`)
+  t.ok(done > 100)
 
   const leader = await cluster.leader()
   await leader.crash()
@@ -113,6 +114,7 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
     [],
     'no read lacks the web instance while a server stops or a leader is elected',
   )
+  t.ok(seen.every(({ done }) => done > 50))
 
   paused.resume()
   await until(

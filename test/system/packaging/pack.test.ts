@@ -26,8 +26,10 @@ t.test('the npm package contains the program and its docs, but no sources, tests
   ])
     t.ok(files.includes(file), file)
   t.strictSame(
-    files.filter(file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file) && !file.endsWith('.md')),
-    [],
+    files.filter(
+      file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file) && !file.endsWith('/README.md'),
+    ),
+    ['bench/results.md'],
   )
   const linked = files.filter(file => file.endsWith('.md')).flatMap(linkedFiles)
   t.ok(linked.includes('monitoring/alerts.yml'))
