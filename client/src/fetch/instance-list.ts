@@ -34,7 +34,6 @@ export class InstanceList {
   /** Picks a candidate that has just failed only if there is no other. */
   pick(candidates: readonly Instance[], now: number): Instance | undefined {
     for (const [endpoint, until] of this.#avoidedUntil) if (until <= now) this.#avoidedUntil.delete(endpoint)
-    if (this.#avoidedUntil.size === 0) return pick(candidates)
     return pick(candidates.filter(instance => !this.#avoidedUntil.has(endpointOf(instance)))) ?? pick(candidates)
   }
 
