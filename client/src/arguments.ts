@@ -48,6 +48,10 @@ export function writeProblem(call: string, options: unknown): string | undefined
   return problem
 }
 
+/** Avoids `instanceof` and prototypes, because under Jest an object can come from another realm. */
+export const isPlainObject = (value: unknown): value is object =>
+  Object.prototype.toString.call(value) === '[object Object]'
+
 export const signalProblem = (signal: unknown): string | undefined =>
   signal === undefined || signal === null || 'throwIfAborted' in Object(signal)
     ? undefined

@@ -1,3 +1,4 @@
+import { isPlainObject } from './arguments.js'
 import { millisecondsProblem, toSeconds, type Duration } from './duration.js'
 
 export interface ServiceDefinition {
@@ -41,7 +42,7 @@ export interface ServiceJson {
 
 /** Describes a part of a valid definition that does not have the intended effect. */
 export function definitionProblem({ address, meta, check }: ServiceDefinition): string | undefined {
-  if (meta && Object.prototype.toString.call(meta) !== '[object Object]') return '"meta" must be a plain object'
+  if (meta && !isPlainObject(meta)) return '"meta" must be a plain object'
   if (/:\/\/|^[^:]+:\d+$/.test(address ?? ''))
     return '"address" must be a host without a scheme or port; otherwise DNS cannot serve it'
   if (!check) return undefined

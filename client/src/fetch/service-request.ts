@@ -1,6 +1,6 @@
 // Turns the arguments of `client.fetch` into a request that can be sent to any instance.
 import { validateHeaderValue } from 'node:http'
-import { optionsProblem, serviceProblem, signalProblem } from '../arguments.js'
+import { isPlainObject, optionsProblem, serviceProblem, signalProblem } from '../arguments.js'
 
 export interface FetchOptions {
   readonly method?: string | undefined
@@ -68,7 +68,7 @@ function validateOptions(url: URL, options: FetchOptions): void {
   const problem = optionsProblem('fetch', withoutImplied(options), known) ?? signalProblem(options.signal)
   if (problem !== undefined) throw new TypeError(problem)
   const { body, servername } = options
-  if (/^\[object (?:Object|Array)\]$/.test(Object.prototype.toString.call(body)) && !isStream(body))
+  if ((isPlainObject(body) || Array.isArray(body)) && !isStream(body))
     throw new TypeError('"body" cannot be an object or an array; use JSON.stringify')
   if (servername === undefined) return
   if (url.protocol !== 'https:') throw new TypeError('"servername" requires an https:// URL')
@@ -77,8 +77,8 @@ function validateOptions(url: URL, options: FetchOptions): void {
 }
 
 function withoutImplied(options: unknown): unknown {
-  if (Object.prototype.toString.call(options) !== '[object Object]') return options instanceof Request ? null : options
-  const entries = Object.entries(options as object)
+  if (!isPlainObject(options)) return options instanceof Request ? null : options
+  const entries = Object.entries(options)
   return Object.fromEntries(entries.filter(([key, value]) => value !== undefined && value !== impliedOptions[key]))
 }
 

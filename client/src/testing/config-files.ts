@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import fs from 'node:fs/promises'
 import path from 'node:path'
+import { isPlainObject } from '../arguments.js'
 import type { Command } from './find-muster.js'
 
 /** Maps file names to contents. Text and bytes are written as they are, and any other object as JSON. */
@@ -11,8 +12,7 @@ export const configDirectory = 'conf'
 
 /** @throws TypeError if a name or a content is invalid */
 export async function writeFiles(directory: string, files: ConfigFiles): Promise<void> {
-  if (Object.prototype.toString.call(files) !== '[object Object]')
-    throw new TypeError('"files" must be an object that maps file names to contents')
+  if (!isPlainObject(files)) throw new TypeError('"files" must be an object that maps file names to contents')
   const root = path.join(directory, configDirectory)
   await fs.mkdir(root)
   for (const [name, content] of Object.entries<unknown>(files)) {
@@ -26,7 +26,7 @@ export async function writeFiles(directory: string, files: ConfigFiles): Promise
 
 function textOf(name: string, content: unknown): string | Uint8Array {
   if (typeof content === 'string' || ArrayBuffer.isView(content)) return content as string | Uint8Array
-  if (!/^\[object (?:Object|Array)\]$/.test(Object.prototype.toString.call(content)))
+  if (!isPlainObject(content) && !Array.isArray(content))
     throw new TypeError(`the content of "${name}" must be a string, bytes or a plain object`)
   return JSON.stringify(content, null, 2)
 }
