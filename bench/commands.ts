@@ -6,7 +6,10 @@ import { commandOf, isMuster, timeCommand } from './support/launch.js'
 import { options } from './support/options.js'
 import { declaration, withFileServers, withServiceFiles, type FileServer } from './support/service-files.js'
 
-const bareNode = (): Promise<number> => timeCommand([process.execPath, '-e', '0'])
+const bareNode = (): Promise<number> => timeCommand([options.commandNode, '-e', '0'])
+
+const timeProgram = (executable: string, ...args: readonly string[]): Promise<number> =>
+  timeCommand([...commandOf(executable, options.commandNode), ...args])
 
 /** Measures the commands that a deployment runs, from their start to their exit. */
 export async function run(): Promise<void> {
@@ -14,7 +17,7 @@ export async function run(): Promise<void> {
   await validate('validate, one file', 1)
   await withFileServers(1, async ({ ours, peer }) => {
     const time = (side: FileServer, ...args: readonly string[]): Promise<number> =>
-      timeCommand([...commandOf(side.program), ...args, `-http-addr=${side.server.url}`])
+      timeProgram(side.program, ...args, `-http-addr=${side.server.url}`)
     await compareTimes('reload, one file', { ours, peer }, side => time(side, 'reload'), bareNode)
     await compareTimes(
       'lookup (Consul: catalog nodes -service)',
@@ -32,5 +35,5 @@ const validate = (label: string, count: number): Promise<void> =>
     const content = { ...settings, ...(JSON.parse(declaration('web', 80)) as object) }
     fs.writeFileSync(path.join(conf, 'web.json'), JSON.stringify(content))
     const sides = { ours: program, peer: options.peer }
-    return compareTimes(label, sides, side => timeCommand([...commandOf(side), 'validate', conf]), bareNode)
+    return compareTimes(label, sides, side => timeProgram(side, 'validate', conf), bareNode)
   })

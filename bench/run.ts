@@ -1,7 +1,8 @@
 // npm run bench [-- NAME...] runs all benchmarks or the named ones. Each prints muster's result next to a baseline from
 // the same run. `scale=600` runs `scale` with a size of 600.
-//   --peer PATH   also runs the comparable rows against a Consul binary, or the muster.js of another build
-//   --write       runs the published benchmarks and the named ones, and generates docs/benchmarks.md; needs --peer
+//   --peer PATH           also runs the comparable rows against a Consul binary, or the muster.js of another build
+//   --command-node PATH   times the commands with this Node.js
+//   --write               runs the published benchmarks and the named ones, and generates docs/benchmarks.md; needs --peer
 import { machine, prepareReport, published } from './report/write.js'
 import { options } from './support/options.js'
 

@@ -5,6 +5,8 @@ export interface Run {
   readonly command: string
   readonly commit: string
   readonly machine: string
+  /** The version of the Node.js that ran the timed commands. */
+  readonly commandNode: string
   /** Such as `Consul v1.10.11`. */
   readonly peer: string
   readonly comparisons: readonly Comparison[]
@@ -20,7 +22,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
 const withoutGoals = (notes: string): string => notes.replace(/(^|; )goal [^;]*/g, '').replace(/^; /, '')
 
 /** Returns docs/benchmarks.md. */
-export function benchmarkPage({ command, commit, machine, peer, comparisons, costs, sizes }: Run): string {
+export function benchmarkPage({ command, commandNode, commit, machine, peer, comparisons, costs, sizes }: Run): string {
   const compared = comparisons
     .map(cellsOf)
     .map(one => [one.label, one.ours, one.peer, `**${one.ratio}**`, one.range, one.bare, one.share, one.cpu])
@@ -40,9 +42,9 @@ Both programs get the same configuration and data, without ACLs or encryption. A
 
 After 2 seconds of warm-up, muster, the peer and the baseline take turns for 11 rounds of 1 second. Values are medians. The ratio is the median of muster's speed or memory divided by the peer's in each round, and the range has the extremes. The rows after a start use 10 starts instead. Memory is read once, and an agent counts as idle after two minutes. A client agent chooses its server at random, and is faster if that server is the leader, so its rows vary more between runs.
 
-The rows in milliseconds have 11 rounds, after one for warm-up. Each file declares one service with a TTL check. A new file is timed from its rename into the directory until DNS answers, and Consul gets a \`consul reload\` for it. A command is timed from its start to its exit.
+The rows in milliseconds have 11 rounds, after one for warm-up. Each file declares one service with a TTL check. A new file is timed from its rename into the directory until DNS answers, and Consul gets a \`consul reload\` for it. A command is timed from its start to its exit, on a build of Node.js ${commandNode} that has a startup snapshot, and without \`NODE_EXTRA_CA_CERTS\`.
 
-The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For a command, it is \`node -e 0\`, whose time depends much on the build of Node.js. For memory, it is a process with only a timer. "Share of it" is muster's value divided by the baseline's. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
+The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For a command, it is \`node -e 0\`. For memory, it is a process with only a timer. "Share of it" is muster's value divided by the baseline's. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
 
 ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'CPU'], compared)}
 

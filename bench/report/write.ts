@@ -26,14 +26,25 @@ export const machine = (): string =>
 /**
  * Returns a function that writes the results of the run to docs/benchmarks.md, its chart, bench/results.md and
  * the README.
- * @throws Error if the sources differ from the commit that the page would name
+ * @throws Error if the sources differ from the commit that the page would name, or if the commands would start more
+ * slowly than they do for users
  */
 export function prepareReport(program: string): () => void {
   if (firstLine('git', 'status', '--porcelain', 'src', 'bench') !== '') throw new Error('commit src and bench first')
+  const { commandNode } = options
+  if (firstLine(commandNode, '-p', 'process.config.variables.node_use_node_snapshot') !== 'true')
+    throw new Error(`${commandNode} has no startup snapshot; pass an official build of Node.js as --command-node`)
   const peer = firstLine(...commandOf(program), 'version')
   const about = {
     peer,
-    command: ['npm run bench --', ...options.names, `--peer /path/to/${path.basename(program)} --write`].join(' '),
+    command: [
+      'npm run bench --',
+      ...options.names,
+      `--peer /path/to/${path.basename(program)}`,
+      ...(commandNode === process.execPath ? [] : ['--command-node /path/to/node']),
+      '--write',
+    ].join(' '),
+    commandNode: firstLine(commandNode, '--version'),
     commit: firstLine('git', 'rev-parse', '--short=8', 'HEAD'),
     machine: `${machine()}, etcd ${firstLine('etcd', '--version').replace(/.* /, '')}`,
   }

@@ -16,8 +16,8 @@ export function launchArguments(program: string): readonly string[] {
 export const isMuster = (program: string): boolean => program.endsWith('.js')
 
 /** Returns the command for a Consul binary or a build of muster. */
-export const commandOf = (program: string): readonly [string, ...string[]] =>
-  isMuster(program) ? [process.execPath, ...launchArguments(program)] : [program]
+export const commandOf = (program: string, node = process.execPath): readonly [string, ...string[]] =>
+  isMuster(program) ? [node, ...launchArguments(program)] : [program]
 
 /** Resolves with the ms that a command takes, and rejects if it fails. It runs outside the checkout. */
 export async function timeCommand([command, ...args]: readonly [string, ...string[]]): Promise<number> {
