@@ -158,6 +158,11 @@ async function readTokens({ client, skipped, now }: ImportReadContext): Promise<
   const items: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
+    // Consul's leader assigns the accessor IDs of legacy tokens in the background. Until then, they cannot be read.
+    if (accessor === '') {
+      skipped.add('token', 'legacy token without an accessor ID: use "snapshot restore", or import again later')
+      continue
+    }
     const found = await readToken(client, accessor)
     if (found === undefined) continue
     const token = withoutUnsupported(found, 'Name', skipped, accessor)

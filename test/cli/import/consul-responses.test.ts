@@ -55,6 +55,14 @@ void t.test('a token or node that is deleted between the list and its read does 
   await importTwice(t, { '/v1/catalog/nodes': [node] })
 })
 
+void t.test('a legacy token without an accessor ID is reported, and does not stop the import', async t => {
+  const responses = withToken({})
+  const tokens = [{ AccessorID: '', Legacy: true }, ...responses['/v1/acl/tokens']]
+  const { to, err } = await importTwice(t, { ...responses, '/v1/acl/tokens': tokens, '/v1/acl/token/': 400 })
+  t.match(err, '1 token: legacy token without an accessor ID: use "snapshot restore"')
+  t.ok(to.catalog.tokens.get(accessor), 'the next token is copied')
+})
+
 void t.test('metadata is copied whole, also with empty values and the names of read-only fields', async t => {
   const Meta = { Origin: 'eu', Hash: 'abc', canary: '' }
   const { to } = await importTwice(t, withNode({ Meta }, { Meta }))

@@ -37,6 +37,9 @@ async function filledConsul(t: Test): Promise<Consul> {
   await api('PUT', '/v1/acl/role', { Name: 'app', Policies: [{ Name: 'app' }] })
   await api('PUT', '/v1/acl/token', { SecretID: appToken, Roles: [{ Name: 'app' }], ExpirationTTL: '20h' })
   await api('PUT', '/v1/acl/create', { Name: 'old', Type: 'client', Rules: 'key "old" { policy = "write" }' })
+  await until('Consul has assigned an accessor ID to the legacy token', async () =>
+    (await api<readonly { AccessorID: string }[]>('GET', '/v1/acl/tokens')).every(one => one.AccessorID !== ''),
+  )
   await api('PUT', '/v1/connect/intentions/exact?source=a&destination=b', { Action: 'allow' }).catch(() =>
     // Consul before 1.9 has a different endpoint.
     api('POST', '/v1/connect/intentions', { SourceName: 'a', DestinationName: 'b', Action: 'allow' }),
