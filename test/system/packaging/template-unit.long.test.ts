@@ -32,6 +32,7 @@ t.test('the muster-template@ systemd units render templates and reload system se
     t.ok(await prints('muster doctor', /EROFS.*systemd runs muster\.service.*muster-template@\.service/))
     t.ok(await prints('muster doctor', /the command .*without privileges.*muster-template@\.service/))
     await machine.get('rm /etc/muster/templates.json')
+    await until('the delayed removal of the templates has applied', () => machine.get('muster doctor'))
   })
 
   await t.test('the example templates configure HAProxy, nginx, dnsmasq and Prometheus for a new service', async t => {
@@ -44,7 +45,8 @@ t.test('the muster-template@ systemd units render templates and reload system se
     for (const port of [80, 81]) t.ok(await prints(`curl -s -H 'Host: shop' 127.0.0.1:${port}`, /hello from shop/))
     t.ok(await prints('dig +short @127.0.0.1 shop.service.consul', /^127\.0\.0\.1$/m))
     t.ok(await prints('cat /etc/prometheus/targets/muster.json', /127\.0\.0\.1:8080/))
-    t.match(await machine.sh('muster doctor'), { code: 0 })
+    const doctor = await machine.sh('muster doctor')
+    t.equal(doctor.code, 0, doctor.out)
   })
 
   await t.test('systemctl and muster doctor report a failed HAProxy template, while HAProxy still serves', async t => {
