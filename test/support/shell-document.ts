@@ -69,12 +69,16 @@ export const runDocument = (t: Test, file: string, before = ''): Promise<void> =
 /** A `##` section of a document whose commands build on each other. */
 export type Tutorial = readonly [file: string, heading: string]
 
-/** Returns the `sh` and `console` blocks of a tutorial. Throws if the section is missing or has none. */
+/** Returns the `sh` and `console` blocks of a section or subsection. Throws if it is missing or has none. */
 export function tutorialBlocks([file, heading]: Tutorial): readonly LocatedBlock[] {
   const lines = fs.readFileSync(file, 'utf8').split('\n')
+  const marker = lines.includes(`## ${heading}`) ? /^## / : /^###? /
   const sectionOf = ({ line }: Block): string | undefined =>
-    lines.slice(0, line).findLast(text => text.startsWith('## '))
-  const blocks = blocksOf(file, 'sh', 'console').filter(block => sectionOf(block) === `## ${heading}`)
+    lines
+      .slice(0, line)
+      .findLast(text => marker.test(text))
+      ?.replace(marker, '')
+  const blocks = blocksOf(file, 'sh', 'console').filter(block => sectionOf(block) === heading)
   if (blocks.length === 0) throw new Error(`${file} has no commands under the heading "${heading}"`)
   return blocks
 }
