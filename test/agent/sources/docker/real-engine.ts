@@ -197,7 +197,11 @@ async function engineRestart(t: Test, scene: Scene, restart: () => void): Promis
   const names = async () => Object.keys((await (await agent.api('/v1/agent/services')).json()) as Fields).join()
   await until(
     'only the container that restarts is left',
-    async () => (await names()) === `always:${own}-always`,
+    async () => {
+      const found = await names()
+      if (found === `always:${own}-always`) return true
+      throw new Error(`services: ${found}; sources: ${await (await agent.api('/v1/agent/sources')).text()}`)
+    },
     300_000,
   )
   await resolves('always', '127.0.0.1:8080')
