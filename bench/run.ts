@@ -2,7 +2,7 @@
 // the same run. `scale=600` runs `scale` with a size of 600.
 //   --peer PATH           also runs the comparable rows against a Consul binary, or the muster.js of another build
 //   --command-node PATH   times the commands with this Node.js
-//   --write               runs the published benchmarks and the named ones, and generates docs/benchmarks.md; needs --peer
+//   --write               runs the published and the named benchmarks, and generates docs/benchmarks.md; needs --peer
 import { machine, prepareReport, published } from './report/write.js'
 import { options } from './support/options.js'
 
