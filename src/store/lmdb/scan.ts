@@ -1,6 +1,7 @@
 /*
  * LMDB trusts its file: a damaged page can crash the process that reads it. Unless the store was closed cleanly and has
- * not been touched since, a child process reads it first.
+ * not been touched since, a child process reads it first. Only a write reads the list of free pages, so the child also
+ * starts one, and aborts it.
  */
 import { statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,22 +11,24 @@ import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { runProcess } from '../../lib/process/process.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { platform } from '../../lib/platform/index.js'
-import { dataFile } from './file.js'
+import { dataFile, readOnlyError } from './file.js'
 
 const scanTimeoutMs = 600_000
 const damagedExitCode = 65
 
 /**
- * The child process's script. Its arguments are the paths of the lmdb package and of the store. LMDB's own error codes
- * are negative; the system's are not.
+ * The child process's script. Its arguments are the paths of the lmdb package and of the store, and the mode. LMDB's
+ * own error codes are negative; the system's are not.
  */
 const scanScript = `
 process.on('SIGUSR1', () => {}) // It would open the debugger, or has while Node.js was starting.
 if (process.features.inspector) require('node:inspector').close()
-const [, lmdb, path] = process.argv
+const [, lmdb, path, mode] = process.argv
+const readOnly = mode === 'read-only'
 const damaged = reason => { console.log(reason); process.exit(${damagedExitCode}) }
 try {
-  const db = require(lmdb).open({ path, noSubdir: false, readOnly: true, encoding: 'binary', keyEncoding: 'binary' })
+  const { open, ABORT } = require(lmdb)
+  const db = open({ path, noSubdir: false, readOnly, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary' })
   const { entryCount } = db.getStats()
   let count = 0
   for (const { key, value } of db.getRange()) {
@@ -33,6 +36,12 @@ try {
     if (db.get(key)?.length !== value.length) damaged('a record cannot be found by its key')
   }
   if (count !== entryCount) damaged('it has ' + count + ' readable records instead of ' + entryCount)
+  if (!readOnly) db.transactionSync(() => {
+    const key = Buffer.from('scan')
+    db.putSync(key, key)
+    db.get(key) // A failed write is reported by the next operation.
+    return ABORT
+  })
 } catch (error) {
   if (!(error.code > 0)) damaged(error.message)
 }`
@@ -65,7 +74,8 @@ export async function findDamage(directory: string): Promise<string | undefined>
   })
   if (wasClosed) return undefined
   const lmdb = createRequire(import.meta.url).resolve('lmdb')
-  const { outcome, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory], {
+  const mode = readOnlyError(directory) === undefined ? 'read-write' : 'read-only'
+  const { outcome, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory, mode], {
     signal: new AbortController().signal,
     timeout: scanTimeoutMs,
     outputMaxSize: 1024,

@@ -9,6 +9,7 @@ import { revision as toRevision } from '../../../src/store/store.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { openLmdbStore } from '../../../src/store/index.js'
 import { pageSize } from '../../../src/store/lmdb/file.js'
+import { findDamage } from '../../../src/store/lmdb/scan.js'
 import type { Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { propertyRuns } from '../../support/property-runs.js'
@@ -63,6 +64,31 @@ void t.test('an overwritten LMDB page is reported as damage unless no data is af
     else t.ok(outcome === content, `page ${page} is unused: ${String(outcome).slice(0, 200)}`)
   }
   t.ok(reported > 0, `${reported} reported`)
+})
+
+/** Each of the two meta pages has the root of the free list at byte 88, and its transaction's ID at byte 152. */
+function freeListRoot(bytes: Buffer): number {
+  const meta = bytes.readBigUInt64LE(152) > bytes.readBigUInt64LE(pageSize + 152) ? 0 : pageSize
+  return Number(bytes.readBigUInt64LE(meta + 88))
+}
+
+void t.test('a damaged list of free pages is reported before the first write can crash the process', async t => {
+  const directory = temporaryDirectory(t)
+  await fill(directory)
+  const file = join(directory, 'data.mdb')
+  const sound = readFileSync(file)
+  const start = freeListRoot(sound) * pageSize
+  const random = newRandom()
+  for (let round = 0; round < 16; round++) {
+    const damaged = Buffer.from(sound)
+    for (let at = start; at < start + pageSize; at++) damaged[at] = random() * 256
+    writeFileSync(file, damaged)
+    await t.rejects(openLmdbStore({ directory }), { code: 'STORE_FAILED', message: /is damaged: / })
+    t.ok(readFileSync(file).equals(damaged), 'the file is unchanged')
+  }
+  writeFileSync(file, sound)
+  t.equal(await findDamage(directory), undefined)
+  t.ok(readFileSync(file).equals(sound), 'the scan does not change an intact file')
 })
 
 void t.test('an empty, truncated or missing data.mdb is reported as damage, not opened as a new store', async t => {
