@@ -12,7 +12,7 @@ import { EmbeddedStore, type EmbeddedOptions, type OpenedEngine } from '../embed
 import type { KeyState } from '../evaluate-batch.js'
 import { diskQuota } from './disk-quota.js'
 import { lmdbEngine, type LmdbEngineDeps } from './engine.js'
-import { corrupt, openFailed } from './errors.js'
+import { corrupt, isMemoryError, openFailed } from './errors.js'
 import {
   assertLockFileWritable,
   padTruncatedFile,
@@ -21,6 +21,7 @@ import {
   hasDataFile,
   pageSize,
   installDataFile,
+  isSecondMetaPageInvalid,
   removeTemporaryFiles,
   temporarySuffix,
 } from './file.js'
@@ -82,6 +83,8 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   } catch (error) {
     await handle?.close()
     unlock?.()
+    if (isMemoryError(error) && hasDataFile(directory) && isSecondMetaPageInvalid(directory))
+      throw corrupt(directory, 'a meta page of data.mdb is invalid', error)
     throw openFailed(directory, error)
   }
 }
