@@ -18,7 +18,8 @@ const damagedExitCode = 65
 
 /**
  * The child process's script. Its arguments are the paths of the lmdb package and of the store, and the mode. LMDB's
- * own error codes are negative; the system's are not.
+ * own error codes are negative; the system's are not. Reading records makes no system call, so any error there means
+ * damage.
  */
 const scanScript = `
 process.on('SIGUSR1', () => {}) // It would open the debugger, or has while Node.js was starting.
@@ -26,15 +27,18 @@ if (process.features.inspector) require('node:inspector').close()
 const [, lmdb, path, mode] = process.argv
 const readOnly = mode === 'read-only'
 const damaged = reason => { console.log(reason); process.exit(${damagedExitCode}) }
+let isReading = false
 try {
   const { open, ABORT } = require(lmdb)
   const db = open({ path, noSubdir: false, readOnly, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary' })
   const { entryCount } = db.getStats()
   let count = 0
+  isReading = true
   for (const { key, value } of db.getRange()) {
     if (++count > entryCount) break
     if (db.get(key)?.length !== value.length) damaged('a record cannot be found by its key')
   }
+  isReading = false
   if (count !== entryCount) damaged('it has ' + count + ' readable records instead of ' + entryCount)
   if (!readOnly) db.transactionSync(() => {
     const key = Buffer.from('scan')
@@ -43,7 +47,7 @@ try {
     return ABORT
   })
 } catch (error) {
-  if (!(error.code > 0)) damaged(error.message)
+  if (isReading || !(error.code > 0)) damaged(error.message)
 }`
 
 const cleanCloseFile = (directory: string): string => join(directory, 'closed')
