@@ -84,7 +84,10 @@ function afterPoll(before: GateState, { busy, obstacles }: Progress): GateState 
   const { now, syncLag } = before.readings
   // A change that the load has made is at least as old as the load. The margin is for rounding.
   const isUnsynced = now - before.changedAt < syncLag + 1
-  const pending = before.pending.filter(step => busy[step] || (step === 'sync' && isUnsynced))
+  // No step ends before the checks start. The revision would otherwise pass until the next poll has blamed them.
+  const pending = before.pending.filter(
+    step => !before.areChecksRunning || busy[step] || (step === 'sync' && isUnsynced),
+  )
   const isApplied = pending.length === 0 && obstacles?.length === 0
   const waiting = { ...before, pending }
   // A template that fails is pending too.

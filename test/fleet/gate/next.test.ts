@@ -89,7 +89,7 @@ t.test('the gate does not settle while a suspect check or a template has not cau
   t.equal(settles([], { templateLag: 0 }), true, 'a current template')
 })
 
-t.test('a revision that is applied before the checks start blames them once they run', async t => {
+t.test('a revision that is loaded before the checks start blames them once they run', async t => {
   for (const progress of [{}, { obstacles: ['x'] }, { busy: { ...idle, template: true } }]) {
     const gate = new Gate()
     gate.observe([checkOf({ runs: oneRun(0, 'passing') })])
@@ -103,6 +103,19 @@ t.test('a revision that is applied before the checks start blames them once they
     gate.poll()
     t.match(gate.report.own?.suspects, [{ state: 'not-run' }], JSON.stringify(progress))
   }
+})
+
+t.test('a revision does not pass between the start of the checks and their rerun', async t => {
+  const gate = new Gate()
+  gate.load('aaa')
+  gate.now = 100
+  gate.pollWithoutChecks()
+  gate.now = 200
+  gate.observe([checkOf({ runs: oneRun(50, 'passing') })])
+  t.strictSame([gate.report.revisions[0]?.running, gate.report.pending], ['r0', Object.keys(idle)])
+  gate.poll()
+  t.strictSame([gate.report.revisions[0]?.running, gate.report.pending], ['aaa', []])
+  t.match(gate.report.own?.suspects, [{ state: 'not-run' }])
 })
 
 t.test('external checks are observed until a revision is applied, and while one of them is suspect', async t => {
