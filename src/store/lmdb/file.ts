@@ -8,7 +8,6 @@ import {
   linkSync,
   openSync,
   readdirSync,
-  readSync,
   renameSync,
   rmSync,
   statSync,
@@ -51,21 +50,6 @@ export function storeFilesError(directory: string): string | undefined {
   if (data === undefined)
     return lock === undefined ? undefined : 'data.mdb is missing, and lock.mdb shows that it existed'
   return data.size === 0 ? 'data.mdb is empty (0 bytes)' : undefined
-}
-
-/** LMDB's magic number in little-endian order, which both meta pages have in their first 32 bytes. */
-const magic = Buffer.from('dec0efbe', 'hex')
-
-/** LMDB validates only the first meta page, and may take the size of its memory map from the second. */
-export function isSecondMetaPageInvalid(directory: string): boolean {
-  const header = Buffer.alloc(32)
-  const file = openSync(dataFile(directory), 'r')
-  try {
-    readSync(file, header, 0, header.length, pageSize)
-  } finally {
-    closeSync(file)
-  }
-  return !header.includes(magic)
 }
 
 export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))

@@ -21,12 +21,12 @@ import {
   hasDataFile,
   pageSize,
   installDataFile,
-  isSecondMetaPageInvalid,
   removeTemporaryFiles,
   temporarySuffix,
 } from './file.js'
 import { damagedRecord, dropDamagedFile, initializeStore, recordName, revisionOf, type Database } from './format.js'
 import { DatabaseHandle } from './handle.js'
+import { isSecondMetaPageInvalid } from './pages.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
 import { lockDirectory } from './owner.js'

@@ -12,6 +12,7 @@ import { runProcess } from '../../lib/process/process.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { platform } from '../../lib/platform/index.js'
 import { dataFile, readOnlyError } from './file.js'
+import { hasOverwrittenFreeList } from './pages.js'
 
 const scanTimeoutMs = 600_000
 const damagedExitCode = 65
@@ -85,7 +86,8 @@ export async function findDamage(directory: string): Promise<string | undefined>
     outputMaxSize: 1024,
     env: { ...process.env, NODE_OPTIONS: '' },
   })
-  if (outcome.type === 'exit' && outcome.code === 0) return undefined
+  if (outcome.type === 'exit' && outcome.code === 0)
+    return hasOverwrittenFreeList(directory) ? 'its list of free pages is invalid' : undefined
   if (outcome.type === 'exit' && outcome.code === damagedExitCode) return output.text().trim()
   if ((outcome.type === 'signal' || outcome.type === 'exit') && platform.processes.isCrash(outcome))
     return `reading it crashes with ${outcome.type === 'signal' ? outcome.signal : `exit code ${outcome.code}`}`

@@ -79,9 +79,17 @@ void t.test('a damaged list of free pages is reported before the first write can
   const sound = readFileSync(file)
   const start = freeListRoot(sound) * pageSize
   const random = newRandom()
-  for (let round = 0; round < 16; round++) {
-    const damaged = Buffer.from(sound)
-    for (let at = start; at < start + pageSize; at++) damaged[at] = random() * 256
+  const overwritten = Array.from({ length: propertyRuns(64) }, () =>
+    Buffer.from(sound).fill(
+      Buffer.from(Array.from({ length: pageSize }, () => random() * 256)),
+      start,
+      start + pageSize,
+    ),
+  )
+  // A trial write succeeds with the first of these, and the second has an intact header.
+  const wrongNumber = Buffer.from(sound).fill(0x71, start, start + 8)
+  const zeroedRecords = Buffer.from(sound).fill(0, start + 24, start + pageSize)
+  for (const damaged of [wrongNumber, zeroedRecords, ...overwritten]) {
     writeFileSync(file, damaged)
     await t.rejects(openLmdbStore({ directory }), { code: 'STORE_FAILED', message: /is damaged: / })
     t.ok(readFileSync(file).equals(damaged), 'the file is unchanged')
