@@ -1,5 +1,8 @@
 import path from 'node:path'
 
+/** The release from which a rolling upgrade must work, and the only one that CI builds. */
+export const previousRelease = { version: '0.8.0', format: 2, commit: 'd9efe305', hasAcls: true } as const
+
 /** Every release, oldest first, with the data format that it writes. */
 export const releases = [
   { version: '0.1.0', format: 1, commit: '4b75d01', hasAcls: false },
@@ -10,6 +13,7 @@ export const releases = [
   { version: '0.5.0', format: 2, commit: '3ee2da40', hasAcls: true },
   { version: '0.6.0', format: 2, commit: 'f2291616', hasAcls: true },
   { version: '0.7.0', format: 2, commit: '4111eed8', hasAcls: true },
+  previousRelease,
 ] as const
 
 export type Release = (typeof releases)[number]
