@@ -23,6 +23,10 @@ export class ReleaseAgent {
   readonly host: string
   readonly directory: string
   output = ''
+  /** Can be changed while the agent is stopped. They override the name and the addresses. */
+  flags: readonly string[]
+  /** Flags for Node.js itself. */
+  nodeFlags: readonly string[] = []
   readonly #options: ReleaseAgentOptions
   #child: ChildProcess | undefined
 
@@ -31,11 +35,17 @@ export class ReleaseAgent {
     this.name = options.name
     this.host = options.host
     this.directory = options.directory
+    this.flags = options.flags ?? []
     fs.mkdirSync(path.join(this.directory, 'conf'), { recursive: true })
   }
 
   get token(): string {
     return this.#options.token ?? ''
+  }
+
+  /** Resolves a path in the agent's directory, such as `data/node-id`. */
+  path(name: string): string {
+    return path.join(this.directory, name)
   }
 
   writeConf(file: string, content: unknown): void {
@@ -44,9 +54,10 @@ export class ReleaseAgent {
 
   /** Resolves once `route` responds with 200. Rejects with the agent's output if it exits first. */
   async start(program: string, route = '/v1/agent/ready'): Promise<void> {
-    const { name, host, flags = [] } = this.#options
+    const { name, host, flags } = this
     const args = [`-node=${name}`, `-bind=${host}`, `-client=${host}`, '-config-dir=conf', '-data-dir=data', ...flags]
-    const child = spawn(...withoutNodeOptions(process.execPath, [program, 'agent', ...args]), { cwd: this.directory })
+    const command = withoutNodeOptions(process.execPath, [...this.nodeFlags, program, 'agent', ...args])
+    const child = spawn(...command, { cwd: this.directory })
     this.#child = child
     this.output = ''
     for (const stream of [child.stdout, child.stderr])

@@ -1,23 +1,34 @@
-// Writes the fixture of a release with that release's program:
-//   node tools/build.mjs --tests && node build/test/compat/fixture-writer.js 0.2.0-format-2
-import { execFileSync } from 'node:child_process'
+// Writes a part of the fixture of a release with that release's program. The last argument is a key of `parts`:
+//   node tools/build.mjs --tests && node build/test/compat/fixture-writer.js 0.8.0-format-2 agents
+//   unshare --net node build/test/compat/fixture-writer.js 0.8.0-format-2 cluster
+// The first run builds the release, which downloads packages.
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
+import { pack } from './archive.js'
 import { buildRelease } from './build-release.js'
-import { fixtureOf, isAtLeast, nameOf, releases } from './releases.js'
+import { writeCluster } from './cluster/write.js'
+import { fixtureOf, isAtLeast, releaseNamed } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog, seedAgent, seedCatalog } from './sample-data.js'
 import { seedDeclared, seedNamedPorts } from './sample-data.js'
 
-const release = releases.find(one => nameOf(one) === process.argv[2])
-if (release === undefined) throw new Error(`name one of ${releases.map(nameOf).join(', ')}`)
+const parts = new Map([
+  ['agents', writeAgents],
+  ['cluster', () => writeCluster(release, program, fixture)],
+])
+
+const release = releaseNamed(process.argv[2])
+const writePart = parts.get(process.argv[3] ?? '')
+if (writePart === undefined) throw new Error(`after the release, name one of ${[...parts.keys()].join(', ')}`)
 const program = await buildRelease(release)
 const fixture = fixtureOf(release)
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-fixture-'))
 fs.mkdirSync(fixture, { recursive: true })
+await writePart()
+fs.rmSync(work, { recursive: true })
 
 async function start(name: string, hasAcls: boolean): Promise<ReleaseAgent> {
   const token = hasAcls ? managementToken : undefined
@@ -28,29 +39,30 @@ async function start(name: string, hasAcls: boolean): Promise<ReleaseAgent> {
   return agent
 }
 
-const server = await start('server', release.hasAcls)
-await seedCatalog(server)
-if (isAtLeast(release, '0.3.0')) await seedDeclared([server])
-await seedAgent(server)
-if (isAtLeast(release, '0.2.0')) await seedNamedPorts(server)
-await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
+/** A single server, a snapshot of it, and a client agent. */
+async function writeAgents(): Promise<void> {
+  const server = await start('server', release.hasAcls)
+  await seedCatalog(server)
+  if (isAtLeast(release, '0.3.0')) await seedDeclared([server])
+  await seedAgent(server)
+  if (isAtLeast(release, '0.2.0')) await seedNamedPorts(server)
+  await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
 
-// The client agent has no cluster settings: only its data directory records that `join` made it a client.
-const joined = await start('joined', false)
-const client = await start('client', false)
-await client.json('PUT', `/v1/agent/join/${joined.host}`)
-await until('it has restarted as a client agent', async () =>
-  JSON.stringify(await readAgent(client)).includes('"server":false'),
-)
-await seedAgent(client)
+  // The client agent has no cluster settings: only its data directory records that `join` made it a client.
+  const joined = await start('joined', false)
+  const client = await start('client', false)
+  await client.json('PUT', `/v1/agent/join/${joined.host}`)
+  await until('it has restarted as a client agent', async () =>
+    JSON.stringify(await readAgent(client)).includes('"server":false'),
+  )
+  await seedAgent(client)
 
-const expected = {
-  catalog: await readCatalog(server),
-  server: await readAgent(server),
-  client: await readAgent(client),
+  const expected = {
+    catalog: await readCatalog(server),
+    server: await readAgent(server),
+    client: await readAgent(client),
+  }
+  fs.writeFileSync(path.join(fixture, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
+  for (const agent of [client, joined, server]) await agent.stop()
+  pack(path.join(fixture, 'agents.tar.gz'), work, ['server', 'client'])
 }
-fs.writeFileSync(path.join(fixture, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
-for (const agent of [client, joined, server]) await agent.stop()
-const tarFlags = ['--sort=name', '--owner=0', '--group=0', '--numeric-owner', '--exclude=lock.mdb']
-execFileSync('tar', ['-czf', path.join(fixture, 'agents.tar.gz'), ...tarFlags, '-C', work, 'server', 'client'])
-fs.rmSync(work, { recursive: true })

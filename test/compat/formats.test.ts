@@ -7,13 +7,14 @@ import { program } from '../support/agent-process.js'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { ReleaseAgent } from './agent.js'
+import { unpack } from './archive.js'
 import { fixtureOf, nameOf, releases, type Release } from './releases.js'
 import { losses, managementToken, readAgent, readCatalog, untilContains } from './sample-data.js'
 
 /** Creates an agent on the directories that a release wrote. */
 async function unpacked(t: Test, release: Release, name: 'server' | 'client'): Promise<ReleaseAgent> {
   const root = temporaryDirectory(t)
-  execFileSync('tar', ['-xzf', path.join(fixtureOf(release), 'agents.tar.gz'), '--no-same-owner', '-C', root, name])
+  unpack(path.join(fixtureOf(release), 'agents.tar.gz'), root, name)
   const token = release.hasAcls && name === 'server' ? managementToken : undefined
   const agent = new ReleaseAgent({ name, host: await loopbackAddress(), directory: path.join(root, name), token })
   t.teardown(() => agent.stop('SIGKILL'))

@@ -21,6 +21,13 @@ export type Release = (typeof releases)[number]
 /** Two releases have the version 0.1.0, so the name includes the format. */
 export const nameOf = ({ version, format }: Release): string => `${version}-format-${format}`
 
+/** Finds a release by the result of {@link nameOf}. */
+export function releaseNamed(name: string | undefined): Release {
+  const release = releases.find(release => nameOf(release) === name)
+  if (release === undefined) throw new Error(`name one of ${releases.map(nameOf).join(', ')}`)
+  return release
+}
+
 /** Whether a release has this version or a later one. */
 export const isAtLeast = ({ version }: Release, first: Release['version']): boolean =>
   version.localeCompare(first, 'en', { numeric: true }) >= 0
