@@ -13,11 +13,13 @@ import { buildRelease } from './build-release.js'
 import { writeCluster } from './cluster/write.js'
 import { fixtureOf, isAtLeast, releaseNamed } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog, seedAgent, seedCatalog } from './sample-data.js'
-import { seedDeclared, seedNamedPorts } from './sample-data.js'
+import { seedDeclared, seedNamedPorts, unusualIds } from './sample-data.js'
 
 const parts = new Map([
   ['agents', writeAgents],
   ['cluster', () => writeCluster(release, program, fixture)],
+  ['agent-tokens', writeAgentTokens],
+  ['unusual-ids', writeUnusualIds],
 ])
 
 const release = releaseNamed(process.argv[2])
@@ -65,4 +67,26 @@ async function writeAgents(): Promise<void> {
   fs.writeFileSync(path.join(fixture, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
   for (const agent of [client, joined, server]) await agent.stop()
   pack(path.join(fixture, 'agents.tar.gz'), work, ['server', 'client'])
+}
+
+/** A single server with the agent tokens of two nodes, and the files that hold those tokens. */
+async function writeAgentTokens(): Promise<void> {
+  const server = await start('s1', true)
+  for (const node of ['c1', 'c2']) {
+    const { out } = await server.command(program, ['acl', 'agent-tokens', `-node=${node}`])
+    fs.writeFileSync(server.path(`${node}.json`), out)
+  }
+  await server.stop()
+  pack(path.join(fixture, 'agent-tokens.tar.gz'), server.directory, ['data', 'c1.json', 'c2.json'])
+}
+
+/** A single server that has crashed, with a service and a check for each of {@link unusualIds}. */
+async function writeUnusualIds(): Promise<void> {
+  const server = await start('s1', true)
+  for (const ID of unusualIds)
+    await server.json('PUT', '/v1/agent/service/register', { ID, Name: 'shop', Check: { CheckID: ID, TTL: '1h' } })
+  const instances = () => server.json<unknown[]>('GET', '/v1/catalog/service/shop')
+  await until('the catalog has all instances', async () => (await instances()).length === unusualIds.length)
+  await server.stop('SIGKILL')
+  pack(path.join(fixture, 'unusual-ids.tar.gz'), server.directory, ['data'])
 }

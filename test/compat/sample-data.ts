@@ -18,6 +18,22 @@ export const aclSettings = {
   },
 }
 
+/** IDs that are hard to put into the path of a request. */
+export const unusualIds = [
+  'a\r',
+  'b\u00a0b',
+  '\ufeffc',
+  'd\nd',
+  'e\0e',
+  'f\ud800',
+  '.',
+  '..',
+  'g//g',
+  '/h/',
+  'i?#%',
+  '\u200b'.repeat(333),
+]
+
 /** Writes one of everything that servers store. */
 export async function seedCatalog(agent: ReleaseAgent): Promise<void> {
   const put = <Body>(route: string, body: unknown) => agent.json<Body>('PUT', route, body)

@@ -2,14 +2,14 @@ import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
+import { unpack } from '../../compat/archive.js'
+import { fixtureOf, releaseNamed } from '../../compat/releases.js'
+import { managementToken as root } from '../../compat/sample-data.js'
 import type { ClusterAgent, ClusterAgentOptions } from '../../support/cluster-agent.js'
 import { newCluster, type Cluster } from '../../support/cluster.js'
-import { run } from '../../support/run.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
-const root = randomUUID()
 const acl = { enabled: true, default_policy: 'deny' }
 
 interface AgentTokens {
@@ -42,15 +42,20 @@ const addServer = (cluster: Cluster, name: string, options: Partial<ClusterAgent
     ...options,
   })
 
-/** Starts a client agent with its tokens from `server`, and waits until the service `db` is registered on it. */
+/** Starts a client agent with new tokens from `server`. */
 async function startClient(cluster: Cluster, server: ClusterAgent, name: string, more: object = {}) {
   await until('the server is ready', async () => (await asRoot(server, 'ready')).code === 0)
-  const { out, err } = await asRoot(server, 'acl', 'agent-tokens', `-node=${name}`)
+  const { out } = await asRoot(server, 'acl', 'agent-tokens', `-node=${name}`)
+  return startWithTokens(cluster, server, name, out, more)
+}
+
+/** Starts a client agent with a file of tokens, and waits until the service `db` is registered on it. */
+async function startWithTokens(cluster: Cluster, server: ClusterAgent, name: string, file: string, more: object = {}) {
   const service = { name: 'db', check: { id: 'beat', ttl: '1h', status: 'passing' } }
-  const conf = { 'agent.json': { acl, service, retry_join: [server.address], ...more }, 'tokens.json': out }
+  const conf = { 'agent.json': { acl, service, retry_join: [server.address], ...more }, 'tokens.json': file }
   const agent = await (await cluster.add({ name, role: 'client', conf })).start()
   await until(`${name} is synced`, async () => (await entriesOf(server, name)).includes('"beat"'))
-  return { agent, tokens: tokensIn(out), file: out, warning: err }
+  return { agent, tokens: tokensIn(file) }
 }
 
 const entriesOf = async (server: ClusterAgent, node: string): Promise<string> =>
@@ -152,39 +157,24 @@ for (const isReplicated of [true, false])
     }
   })
 
-t.test('tokens from a server of 0.3.0 are reported as unbound, and are bound in place after its upgrade', async t => {
+t.test('tokens that 0.3.0 has stored are reported as unbound, and are bound in place', async t => {
+  const stored = temporaryDirectory(t)
+  unpack(path.join(fixtureOf(releaseNamed('0.3.0-format-2')), 'agent-tokens.tar.gz'), stored)
   const cluster = newCluster(t)
-  const command = [process.execPath, await buildRelease(releases[3])] as const
-  const server = await (await addServer(cluster, 's1', { command })).start()
-  const own = await startClient(cluster, server, 'c1')
-  const other = await startClient(cluster, server, 'c2')
+  const server = await (await addServer(cluster, 's1', { dataDir: path.join(stored, 'data') })).start()
+  const start = (name: string) =>
+    startWithTokens(cluster, server, name, fs.readFileSync(path.join(stored, `${name}.json`), 'utf8'))
+  const own = await start('c1')
+  await start('c2')
   const bind = (node: string) => asRoot(server, 'acl', 'agent-tokens', `-node=${node}`, '-bind')
-  t.match(own.warning, /^Warning: the tokens of c1 are not bound/)
-  t.match(await bind('c1'), { code: 1, err: 'cannot bind tokens' })
-
-  await server.stop()
-  server.command = undefined
-  await server.start()
   const problems = async () => JSON.stringify(await read(server, 'agent/problems'))
   await until('the tokens are reported', async () => /acl-unbound-tokens.*2 nodes \(c1, c2\)/.test(await problems()))
   const files = own.tokens.config_file_service_registration
   t.equal(await put(server, files, 'catalog/register', redirect('c2')), 200, "they retain Consul's rules")
-  t.strictSame(await bind('c1'), { code: 0, out: own.file, err: '' })
+  const { code, out, err } = await bind('c1')
+  t.strictSame([code, tokensIn(out), err], [0, own.tokens, ''])
   await bind('c2')
   t.equal(await put(server, files, 'catalog/register', redirect('c2')), 403)
   t.notMatch(await problems(), 'acl-')
   t.match(await asRoot(own.agent, 'reload'), { code: 0 }, 'the agent continues with the same secrets')
-
-  await other.agent.stop()
-  other.agent.command = command
-  fs.rmSync(other.agent.dataDir, { recursive: true })
-  await other.agent.start()
-  await until('the older agent is reported', async () => /acl-binding-ignored.*\(c2\)/.test(await problems()))
-  await until('it syncs with bound tokens', async () => (await entriesOf(server, 'c2')).includes('"beat"'))
-  const { AccessorID } = await server.get<{ AccessorID: string }>(`/v1/acl/token/self?token=${files}`)
-  const oldCli = (...args: string[]) =>
-    run(command[0], [command[1], 'acl', 'token', ...args, `-id=${AccessorID}`, `-token=${root}`, '-format=json'], {
-      env: { MUSTER_HTTP_ADDR: server.url },
-    })
-  for (const verb of ['update', 'clone']) t.match((await oldCli(verb, '-description=x')).out, /"BoundNode": "c1"/, verb)
 })

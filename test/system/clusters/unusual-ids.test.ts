@@ -1,38 +1,28 @@
-import t from 'tap'
+import path from 'node:path'
+import t, { type Test } from 'tap'
 import { pathSegment } from '../../../src/lib/http/path-segment.js'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
+import { unpack } from '../../compat/archive.js'
+import { fixtureOf, releaseNamed } from '../../compat/releases.js'
+import { managementToken as root, unusualIds } from '../../compat/sample-data.js'
 import { sendRequest } from '../../http/support/send-request.js'
 import { startCluster } from '../../support/cluster.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
-const root = '11111111-0000-4000-8000-000000000001'
 const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root, agent: root, default: root } }
-const ids = [
-  'a\r',
-  'b\u00a0b',
-  '\ufeffc',
-  'd\nd',
-  'e\0e',
-  'f\ud800',
-  '.',
-  '..',
-  'g//g',
-  '/h/',
-  'i?#%',
-  '\u200b'.repeat(333),
-]
 
 /** Unlike `fetch`, it does not resolve the segment `%2E`. */
-function request(agent: ClusterAgent, method: string, path: string) {
+function request(agent: ClusterAgent, method: string, target: string) {
   const { hostname, port } = new URL(agent.url)
-  return sendRequest(Number(port), path, { method, host: hostname })
+  return sendRequest(Number(port), target, { method, host: hostname })
 }
 
 void t.test('services, checks and nodes can be removed whatever their IDs contain', async t => {
-  const command = [process.execPath, await buildRelease(releases[5])] as const
-  const cluster = await startCluster(t, { servers: 1, clients: 1, command, conf: { 'agent.json': { acl } } })
+  const stored = temporaryDirectory(t)
+  unpack(path.join(fixtureOf(releaseNamed('0.5.0-format-2')), 'unusual-ids.tar.gz'), stored)
+  const dataDirs = [path.join(stored, 'data')]
+  const cluster = await startCluster(t, { servers: 1, clients: 1, dataDirs, conf: { 'agent.json': { acl } } })
   const [server, client] = cluster.agents as [ClusterAgent, ClusterAgent]
   const instances = (count: number) =>
     until(
@@ -45,16 +35,8 @@ void t.test('services, checks and nodes can be removed whatever their IDs contai
     await instances(registered.length)
   }
 
-  await t.test('through the API, after an upgrade from 0.5.0', async t => {
-    await until('the token is valid', async () => (await client.api('/v1/agent/self')).ok)
-    await register(ids)
-    for (const agent of cluster.agents) {
-      await agent.stop('SIGKILL')
-      agent.command = undefined
-      await agent.start()
-      await until(`${agent.name} is ready`, async () => (await agent.api('/v1/agent/ready')).ok)
-    }
-    for (const id of ids)
+  const useAndRemoveAll = async (t: Test, agent: ClusterAgent): Promise<void> => {
+    for (const id of unusualIds)
       for (const [method, route] of [
         ['GET', 'service'],
         ['PUT', 'check/pass'],
@@ -64,11 +46,22 @@ void t.test('services, checks and nodes can be removed whatever their IDs contai
         ['PUT', 'check/deregister'],
         ['PUT', 'service/deregister'],
       ] as const) {
-        const { status } = await request(client, method, `/v1/agent/${route}/${pathSegment(id)}?enable=true`)
+        const { status } = await request(agent, method, `/v1/agent/${route}/${pathSegment(id)}?enable=true`)
         t.equal(status, 200, `${route} ${pathSegment(id).slice(0, 20)}`)
       }
-    t.strictSame([await client.get('/v1/agent/services'), await client.get('/v1/agent/checks')], [{}, {}])
+    t.strictSame([await agent.get('/v1/agent/services'), await agent.get('/v1/agent/checks')], [{}, {}])
     await instances(0)
+  }
+
+  await t.test('through the API, if 0.5.0 has stored them', async t => {
+    await instances(unusualIds.length)
+    await useAndRemoveAll(t, server)
+  })
+
+  await t.test('through the API of a client agent', async t => {
+    await until('the token is valid', async () => (await client.api('/v1/agent/self')).ok)
+    await register(unusualIds)
+    await useAndRemoveAll(t, client)
   })
 
   await t.test('with the CLI, on the same and on another machine', async t => {
