@@ -1,10 +1,10 @@
 import t from 'tap'
 import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
+import { previousRelease } from '../../compat/releases.js'
 import { checkRounds } from './check-rounds.js'
 import { rollingUpgrade } from './faults.js'
 
 void t.test('the cluster meets its availability guarantees during a rolling upgrade from the last release', async t => {
-  const command = [process.execPath, await buildRelease(releases.at(-1) ?? releases[0])] as const
+  const command = [process.execPath, await buildRelease(previousRelease)] as const
   await checkRounds(t, [[rollingUpgrade]], { product: { command } })
 })

@@ -1,6 +1,6 @@
 // The parts of the manual's procedures that several operations share.
 import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
+import { previousRelease } from '../../compat/releases.js'
 import { program } from '../../support/agent-process.js'
 import type { Fleet } from './fleet.js'
 import type { Machine } from './machine.js'
@@ -46,7 +46,7 @@ export function deployKeys(server: Machine, { declaredKeys }: Model): Promise<st
 export async function install(context: Context, host: string, { withKeys = true } = {}): Promise<Machine> {
   const state = stateOf(context.after, host)
   const machine = await context.fleet.addMachine(host)
-  machine.installProgram(state.runsLastRelease ? await buildRelease(releases.at(-1) ?? releases[0]) : program)
+  machine.installProgram(state.runsLastRelease ? await buildRelease(previousRelease) : program)
   await machine.write('hostname', state.node)
   await machine.write('conf/00-agent.json', {
     client_addr: '0.0.0.0',
