@@ -5,6 +5,7 @@ import type { RouteDeps } from '../../src/http/deps.js'
 import { methods } from '../../src/http/route.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import { protocolRange } from '../../src/cluster/rpc/protocol.js'
+import { problemSeverities } from '../../src/lib/problem.js'
 import { settingsWith } from '../http/support/settings.js'
 
 /** The part of the public surface that the source declares, one line per item. */
@@ -15,6 +16,7 @@ export async function declaredSurface(): Promise<readonly string[]> {
     ...routeLines(),
     ...clusterLines(),
     ...metricLines(),
+    ...Object.keys(problemSeverities).map(code => `problem ${code}`),
     ...exportLines(),
   ]
 }
@@ -87,10 +89,7 @@ const inSource = (folders: readonly string[], pattern: RegExp): readonly string[
 
 function clusterLines(): readonly string[] {
   const [lowest = 0, highest = 0] = protocolRange.split('-').map(Number)
-  const calls = inSource(
-    ['src/cluster', 'src/cluster/rpc', 'src/compat', 'src/app/roles'],
-    /'((?!application\/)(?:\/rpc|[a-z]+)\/[a-z-]+)'/g,
-  )
+  const calls = inSource(['src/cluster', 'src/app/roles'], /'((?!application\/)(?:\/rpc|[a-z]+)\/[a-z-]+)'/g)
   return [
     ...Array.from({ length: highest - lowest + 1 }, (_, at) => `protocol ${lowest + at}`),
     ...calls.map(name => `call ${name}`),

@@ -7,20 +7,12 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { ReleaseAgent } from './agent.js'
 import { declaredSurface } from './declared-surface.js'
 import { observedSurface } from './observed-surface.js'
+import { previousRelease } from './releases.js'
+import { missingEntries } from './removals.js'
 import { aclSettings, managementToken } from './sample-data.js'
 
 const file = 'test/compat/surface.txt'
-
-/** Commands that ignored a stray argument until 0.4.0, with a wrong result. The upgrade notes of 0.5.0 list them. */
-const corrected = [
-  ...['maint', 'ready', 'monitor', 'keygen', 'keyring', 'catalog nodes', 'catalog services'],
-  ...['operator raft remove-peer', 'operator raft transfer-leader', 'operator usage instances'],
-  ...['operator autopilot set-config', 'tls ca create', 'tls cert create'],
-  ...['acl token clone', 'acl templated-policy read', 'acl templated-policy preview'],
-  ...['token', 'policy', 'role', 'auth-method', 'binding-rule'].flatMap(noun =>
-    ['create', 'read', 'update', 'delete'].map(verb => `acl ${noun} ${verb}`),
-  ),
-].flatMap(name => [`command ${name}: accepts arguments`, `exit ${name} x: 0`])
+const heading = `# The public surface of ${previousRelease.version}, written by "npm run surface".`
 
 /** Drops the lines that a more specific line implies, as `config ports.dns integer` implies `config ports.dns`. */
 function mostSpecific(lines: ReadonlySet<string>): readonly string[] {
@@ -28,7 +20,13 @@ function mostSpecific(lines: ReadonlySet<string>): readonly string[] {
   return [...lines].filter(line => !/^(json|config) /.test(line) || !implied.has(line))
 }
 
-t.test('no public command, flag, config key, route, JSON field, metric or export is ever removed', async t => {
+function writeSurface(offered: ReadonlySet<string>): void {
+  if (fs.readFileSync(file, 'utf8').startsWith(heading))
+    throw new Error(`${file} already describes the previous release, and rewriting it would hide removals`)
+  fs.writeFileSync(file, `${[heading, ...mostSpecific(offered).toSorted()].join('\n')}\n`)
+}
+
+t.test('the changelog names everything public that the previous release has and this build lacks', async t => {
   const directory = temporaryDirectory(t)
   const agent = new ReleaseAgent({ name: 'server', host: await loopbackAddress(), directory, token: managementToken })
   t.teardown(() => agent.stop('SIGKILL'))
@@ -39,13 +37,13 @@ t.test('no public command, flag, config key, route, JSON field, metric or export
     ...(await declaredSurface()),
     ...(await observedSurface(agent, args => commandLine(args, { env, cwd: directory }))),
   ])
-  const listed = new Set(fs.readFileSync(file, 'utf8').split(/\r?\n/).filter(Boolean))
-  const added = mostSpecific(offered).filter(line => !listed.has(line))
-  if (process.env.UPDATE_SURFACE === '1') fs.writeFileSync(file, `${[...listed, ...added].sort().join('\n')}\n`)
-  else t.strictSame(added, [], 'everything that is offered is listed; "npm run surface" adds it')
+  if (process.env.UPDATE_SURFACE === '1') writeSurface(offered)
+  const [firstLine, ...released] = fs.readFileSync(file, 'utf8').trimEnd().split(/\r?\n/)
+  t.equal(firstLine, heading, 'surface.txt describes the previous release; after a release, run "npm run surface"')
+  const changelog = fs.readFileSync('CHANGELOG.md', 'utf8')
   t.strictSame(
-    [...listed].filter(line => !offered.has(line) && !corrected.includes(line)),
+    missingEntries({ version: previousRelease.version, released, offered, changelog }),
     [],
-    'everything that was ever listed is still offered; restore it instead of deleting its line',
+    'restore what is gone, or add these entries under "Unreleased" in CHANGELOG.md, each followed by its upgrade step',
   )
 })

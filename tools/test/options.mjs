@@ -15,7 +15,7 @@ Without arguments, it runs the quick suite. In a folder, it runs all but the lon
   --inspect-brk     run one file without a timeout, once a debugger has attached
   --shard=I/N       only part I of N parts that take about equally long
   --record          also update tools/test/durations.json
-  --update-surface  let test/compat/surface.test.ts add to surface.txt`
+  --update-surface  let test/compat/surface.test.ts rewrite surface.txt, after a release`
 
 const flagNames = ['unit', 'extended', 'long', 'watch', 'inspect-brk', 'record', 'update-surface']
 
