@@ -4,6 +4,12 @@
  */
 export const version = '0.8.0'
 
+/** The oldest release whose agents can share a cluster with this version. */
+export const previousRelease = '0.8.0'
+
+/** What to do about an agent that is older than {@link previousRelease}. */
+export const outdatedRemedy = `upgrade every agent to ${previousRelease} before you go further, or stop all agents and upgrade them together`
+
 /** The oldest Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'
 

@@ -1,4 +1,3 @@
-import http from 'node:http'
 import type { Test } from 'tap'
 import t from 'tap'
 import { type RpcServer } from '../../src/cluster/rpc/index.js'
@@ -7,6 +6,7 @@ import type { RouteDeps } from '../../src/http/deps.js'
 import { methods, type Endpoint } from '../../src/http/route.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import { testRpcServer } from '../support/rpc-server.js'
+import { sendAsAgent, withheldBody } from '../support/send-as-agent.js'
 import { serve, type Served } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
@@ -28,40 +28,8 @@ async function onPorts(t: Test, parts: Partial<Settings> = {}): Promise<OnPorts>
   return { ...served, rpc }
 }
 
-interface Reply {
-  readonly status: number
-  readonly body: string
-}
-
-/**
- * Sends a request as another agent would. `promised` is the length of a body that is announced but never sent, so a
- * response shows that the server did not wait for the body.
- */
-function speak(
-  port: number,
-  method: string,
-  path: string,
-  { body, promised }: { readonly body?: string; readonly promised?: number } = {},
-): Promise<Reply> {
-  return new Promise((resolve, reject) => {
-    const headers = { 'muster-protocol': '1-1', 'content-length': promised ?? Buffer.byteLength(body ?? '') }
-    const request = http.request({ port, method, path, headers, agent: false }, response => {
-      let text = ''
-      response
-        .setEncoding('utf8')
-        .on('data', (part: string) => {
-          text += part
-        })
-        .on('end', () => {
-          resolve({ status: response.statusCode ?? 0, body: text })
-          request.destroy()
-        })
-    })
-    request.on('error', reject)
-    if (promised === undefined) request.end(body)
-    else request.flushHeaders()
-  })
-}
+const speak = (port: number, method: string, path: string, body?: string | object) =>
+  sendAsAgent(`127.0.0.1:${port}`, method, path, { body })
 
 /** Every registered path, with `*` filled in, and its methods. No handler runs, so the dependencies can be empty. */
 function registered(): readonly { readonly path: string; readonly methods: readonly string[] }[] {
@@ -98,7 +66,7 @@ void t.test('the agent-to-agent ports accept only the API requests that agents f
       if (status !== (passes ? 200 : outside)) t.fail(`${name}: OPTIONS ${path} is ${status}`)
       if (passes) continue
       for (const method of methods) {
-        const rejected = await speak(port, method, path, { promised: method === 'GET' ? 0 : 1000 })
+        const rejected = await speak(port, method, path, method === 'GET' ? undefined : withheldBody)
         if (rejected.status !== outside) t.fail(`${name}: ${method} ${path} is ${rejected.status}`)
       }
     }
@@ -115,7 +83,7 @@ void t.test('agent-local endpoints cannot be used over an agent-to-agent port', 
   const { rpc, agent, put } = await onPorts(t, { enableScriptChecks: true })
   const script = JSON.stringify({ Name: 'x', Args: ['sh', '-c', 'id'], Interval: '1s' })
   for (const port of Object.values(rpc.ports)) {
-    t.equal((await speak(port, 'PUT', '/v1/agent/check/register', { body: script })).status, 403)
+    t.equal((await speak(port, 'PUT', '/v1/agent/check/register', script)).status, 403)
     t.equal((await speak(port, 'PUT', '/v1/agent/leave')).status, 403)
   }
   t.equal(agent.checks().size, 0)
@@ -144,11 +112,11 @@ void t.test('block_endpoints and allow_write_http_from also apply on the agent-t
   const strict = await onPorts(t, guarded(['192.0.2.7/32']))
   const open = await onPorts(t, guarded(['127.0.0.0/8']))
   for (const which of ['lan', 'wan'] as const) {
-    const rejected = await speak(strict.rpc.ports[which], 'PUT', '/v1/kv/a', { promised: 1000 })
+    const rejected = await speak(strict.rpc.ports[which], 'PUT', '/v1/kv/a', withheldBody)
     t.match(rejected, { status: 403, body: 'Access is restricted' }, `${which}: before a body is read`)
     t.equal((await speak(strict.rpc.ports[which], 'PUT', '/v1/agent/service/deregister/x')).status, 403)
     t.equal((await speak(strict.rpc.ports[which], 'GET', '/v1/catalog/nodes')).status, 200, 'reads are allowed')
-    t.strictSame(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', { body: which }), { status: 200, body: 'true' })
+    t.strictSame(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', which), { status: 200, body: 'true' })
     t.equal(Buffer.from(open.catalog.kv.get('a')?.value ?? []).toString(), which)
     for (const method of ['GET', 'PUT', 'DELETE']) {
       t.match(

@@ -91,24 +91,6 @@ void t.test("forwarded session creation and ?near=_agent use the client agent's 
   t.ok(forged.status >= 400, 'the HTTP port ignores muster-agent, and n1 is not registered')
 })
 
-void t.test('a server rejects oversized values and agent-local paths in a batch of forwarded writes', async t => {
-  const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } }, { debug: true })
-  const batch = [
-    ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],
-    ['/v1/kv/b', [], 'PUT', btoa('abcde')],
-    ['/v1/agent/leave', [], 'PUT', ''],
-  ]
-  const port = Number(s1.address.split(':')[1])
-  const { body } = await sendRequest(port, '/rpc/writes', {
-    method: 'POST',
-    body: batch,
-    headers: { 'muster-protocol': '1-1' },
-  })
-  for (const [at, status] of [200, 413, 403].entries()) t.match(body, `{"at":${at},"status":${status},`)
-  t.match(JSON.stringify(s1.logs), /"url":"\/v1\/kv\/b","from":"127.0.0.1:\d+","status":413/)
-  t.match((await s1.get('/v1/kv/?recurse')).json(), [{ Key: 'a', Flags: 7, Value: btoa('abcd') }])
-})
-
 void t.test('a server caches the responses for each consul_version separately', async t => {
   const s1 = await server(t)
   const current = await serve(

@@ -110,7 +110,7 @@ class PeerRpcClient implements RpcClient {
   /** Sends an HTTP API request that this agent makes itself, and buffers the response. */
   async request(
     address: string,
-    { method, target, body, headers: extraHeaders = [], reserve, mayDefer, hasFewWatches = false }: InternalRequest,
+    { method, target, body, headers: extraHeaders = [], reserve, mayDefer }: InternalRequest,
     signal: AbortSignalLike,
   ): Promise<InternalResponse> {
     const response = await this.#request({
@@ -122,7 +122,6 @@ class PeerRpcClient implements RpcClient {
       kind: kindOf(method, target),
       isRepeatable: isIdempotent(method, target),
       deferMs: mayDefer === true ? this.timings.deferMs : 0,
-      hasFewWatches,
       reserve,
       timeout: 0,
       signal,
@@ -208,24 +207,23 @@ class PeerRpcClient implements RpcClient {
   }
 
   #request(request: BufferedRequest): Promise<BufferedResponse> {
-    const { address, kind, timeout, signal } = request
+    const { address, timeout, signal } = request
     return new Promise((resolve, reject) => {
       const finish = (): void => {
         timer?.cancel()
         signal?.removeEventListener('abort', onAbort)
       }
-      const fail = (error: Error, retainsConnection: boolean): void => {
+      const fail = (error: Error): void => {
         finish()
-        if (retainsConnection) inFlight.abandon()
-        else inFlight.cancel()
+        inFlight.cancel()
         reject(error)
       }
       const onAbort = (): void => {
-        fail(canceledError, kind === 'short')
+        fail(canceledError)
       }
       const onTimeout = (): void => {
         const reason = new MusterError('CLUSTER_TIMEOUT', `no answer within ${timeout} ms`)
-        fail(unreachable(address, inFlight.hasConnection, reason), kind !== 'continuous')
+        fail(unreachable(address, inFlight.hasConnection, reason))
       }
       if (signal?.aborted === true) throw canceledError
       const timer = timeout === 0 ? undefined : afterInput(this.#clock, timeout, onTimeout)
@@ -236,7 +234,7 @@ class PeerRpcClient implements RpcClient {
           resolve(response)
         },
         (error, mayHaveBeenSent) => {
-          fail(exceedsLimit(error) ? error : unreachable(address, mayHaveBeenSent, error), !exceedsLimit(error))
+          fail(exceedsLimit(error) ? error : unreachable(address, mayHaveBeenSent, error))
         },
         request.reserve,
       )

@@ -1,7 +1,6 @@
-import http, { type IncomingMessage } from 'node:http'
+import http, { type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { MusterError } from '../../lib/errors.js'
-import { headersTooLarge, isRejected, rejectConnection, uploadLingerMs } from '../../lib/http/reject-connection.js'
 import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { listenTcp, peerAddress } from '../../lib/net/listen.js'
 import { networks } from '../../lib/net/networks.js'
@@ -12,7 +11,8 @@ import { IncomingConnection, type IncomingConnectionDeps } from './multiplex/inc
 import { acceptUpgrade } from './multiplex/upgrade.js'
 import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import { noCertificateError } from './peer-access.js'
-import { headers, maxHeaderBytes, protocolRange, serverTimeoutMs } from './protocol.js'
+import { headers, notMusterError, outdatedError, protocolRange, serverTimeoutMs } from './protocol.js'
+import { respondFailure } from './respond.js'
 import type { RpcPort } from './types.js'
 
 /**
@@ -35,11 +35,8 @@ export interface ClusterPortDeps extends IncomingConnectionDeps, Pick<PeerAccept
 
 /** In ms: how often Node.js checks the timeouts, and how long the requests in flight can delay closing. */
 const timingMs = { check: 2000, close: 2000 }
-const headerOverflow = headersTooLarge(maxHeaderBytes, 'requests between agents', [
-  `${headers.protocol}: ${protocolRange}`,
-])
 
-/** The LAN or WAN port: accepts and authenticates connections, both multiplexed ones and HTTP/1.1. */
+/** The LAN or WAN port: accepts and authenticates connections. HTTP/1.1 serves only to upgrade a plaintext one. */
 export class ClusterPort {
   readonly name: RpcPort
   readonly #listen: RpcListen
@@ -55,14 +52,13 @@ export class ClusterPort {
     const server = (this.#server = http.createServer(
       {
         headersTimeout: serverTimeoutMs.headers,
-        requestTimeout: serverTimeoutMs.request,
-        keepAliveTimeout: serverTimeoutMs.idle,
         connectionsCheckingInterval: timingMs.check,
-        maxHeaderSize: maxHeaderBytes,
         noDelay: true,
         keepAlive: true,
       },
-      deps.serve,
+      (request, response) => {
+        this.#rejectHttp(request, response)
+      },
     ))
     containExceptions(server, deps.onException)
     const { admit } = new ConnectionLimit(networks(listen.allowed), deps.connectionsPerClient)
@@ -77,12 +73,7 @@ export class ClusterPort {
       if (stream !== request.socket) stream.destroy()
       else if (acceptUpgrade(request)) this.#multiplex(request.socket)
     })
-    server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      if (isRejected(socket)) return
-      if (error.code === 'HPE_HEADER_OVERFLOW' && socket.writable)
-        rejectConnection(socket, headerOverflow, uploadLingerMs)
-      else socket.destroy()
-    })
+    server.on('clientError', (_error, socket) => socket.destroy())
   }
 
   /**
@@ -123,6 +114,14 @@ export class ClusterPort {
     for (const connection of this.#multiplexed.values()) connection.closeWhenIdle()
     await closed
     forceClose.cancel()
+  }
+
+  #rejectHttp(request: IncomingMessage, response: ServerResponse): void {
+    const caller = peerAddress(request.socket) ?? ''
+    const isAgent = request.headers[headers.protocol] !== undefined
+    const reason = (isAgent ? outdatedError : notMusterError)(`the caller at ${caller}`)
+    if (isAgent) this.#deps.onRejected(reason, caller)
+    respondFailure(response.setHeader(headers.protocol, protocolRange).setHeader('connection', 'close'), reason)
   }
 
   readonly #multiplex = (socket: Socket): void => {

@@ -8,7 +8,7 @@ import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 import type { Timings } from '../timings.js'
 import { unpinned } from './pinned-address.js'
 import { requestUpgrade } from './multiplex/upgrade.js'
-import { multiplexProtocol } from './protocol.js'
+import { multiplexProtocol, outdatedError } from './protocol.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
 export interface RpcSecurity {
@@ -24,14 +24,8 @@ export interface ConnectDeps {
 
 type Timeouts = Pick<Timings, 'connectMs' | 'patienceMs'>
 
-export interface NewConnection {
-  readonly socket: Socket
-  /** False if the peer runs an earlier release, which speaks only HTTP/1.1. */
-  readonly isMultiplexed: boolean
-}
-
 /** @param isAccepted whether the peer's host has accepted the TCP connection */
-type Connected = (outcome: NewConnection | Error, isAccepted: boolean) => void
+type Connected = (outcome: Socket | Error, isAccepted: boolean) => void
 
 /**
  * Opens a connection to another agent, with mutual TLS if `secured`. Calls `done` once, unless the returned function
@@ -91,8 +85,8 @@ class ConnectionAttempt {
     this.#failAfter(this.#timeouts.patienceMs, 'handshake')
     if (secured === undefined) {
       requestUpgrade(socket, hostPort(to.host, to.port)).then(
-        isMultiplexed => {
-          this.#finish({ socket, isMultiplexed })
+        () => {
+          this.#finish(socket)
         },
         (error: unknown) => {
           this.#finish(asError(error))
@@ -114,7 +108,7 @@ class ConnectionAttempt {
           this.#hangUp = () => secure.end(() => secure.destroy())
           this.#finish(asError(error))
         }
-        this.#finish({ socket: secure, isMultiplexed: secure.alpnProtocol === multiplexProtocol })
+        this.#finish(secure.alpnProtocol === multiplexProtocol ? secure : outdatedError('it'))
       })
     } catch (error) {
       this.#finish(asError(error))
@@ -128,7 +122,7 @@ class ConnectionAttempt {
     })
   }
 
-  #finish(outcome: NewConnection | Error): void {
+  #finish(outcome: Socket | Error): void {
     const done = this.#done
     if (!(outcome instanceof Error)) this.#hangUp = undefined
     this.cancel()
@@ -141,6 +135,7 @@ const keepAliveMs = 60_000
 
 const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
   secureContext: identity.context(trusted),
+  // Without the second protocol, a peer that lacks the first one ends the handshake before it can be verified.
   ALPNProtocols: [multiplexProtocol, 'http/1.1'],
   // Without SNI, the peer presents the certificate that it derives from the encryption key.
   serverName: identity.serverName,

@@ -1,4 +1,3 @@
-import { batchPaths, isBatch, serveBatch } from '../../compat/request-batches.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
 import { MusterError } from '../../lib/errors.js'
@@ -6,7 +5,7 @@ import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 import type { ClusterPort } from './cluster-port.js'
 import type { FailoverRedirector } from './failover-redirector.js'
 import { headers, maxHops } from './protocol.js'
-import { respondFailure, respondUnprocessed } from './respond.js'
+import { respondUnprocessed } from './respond.js'
 import type { ApiListener } from './types.js'
 import { InFlight } from '../../lib/data/in-flight.js'
 
@@ -44,20 +43,14 @@ export class ForwardedRequests {
         hint: 'two agents each treat the other as a server',
       })
     }
-    const isWrite = request.method !== 'GET' && request.url !== batchPaths.reads
+    const isWrite = request.method !== 'GET'
     // No other server can respond for this agent's own services and checks.
     const isAgentEndpoint = request.url?.startsWith('/v1/agent/') === true
     const inFlight = isWrite ? this.#writesInFlight : isAgentEndpoint ? undefined : this.#readsInFlight
     const id = inFlight?.add(response) ?? 0
     response.once('close', () => inFlight?.delete(id))
     const serve = (): void => {
-      if (!isBatch(request.url)) listener(request, response, port.name)
-      else
-        serveBatch(request, response, (...one) => {
-          listener(...one, port.name)
-        }).catch((error: unknown) => {
-          respondFailure(response, error)
-        })
+      listener(request, response, port.name)
     }
     if (this.redirector === undefined || isAgentEndpoint) serve()
     else this.redirector.serveOrRedirect(response, isWrite, serve)

@@ -41,8 +41,6 @@ export interface OutgoingRequest {
   readonly isRepeatable: boolean
   /** For how many milliseconds a busy peer may defer it. Default: not at all. */
   readonly deferMs?: number
-  /** Whether its caller has only a few blocking queries, and so may use the connections that are reserved for them. */
-  readonly hasFewWatches?: boolean
   /** Whether an agent of another cluster may serve it. */
   readonly anyCluster?: boolean
 }
@@ -63,15 +61,10 @@ export interface ResponseListener {
   failed(error: Error, mayHaveBeenSent: boolean): void
 }
 
-/** A pending request. After either method, its listener is not called any more. */
+/** A pending request. */
 export interface InFlightRequest {
-  /** Makes the peer stop working on the request. */
+  /** Makes the peer stop working on the request. Its listener is not called any more. */
   cancel(): void
-  /**
-   * Like `cancel`, but never closes a connection. A peer of an earlier release speaks HTTP/1.1, where closing is the
-   * only way to cancel, so that peer finishes the request.
-   */
-  abandon(): void
   readonly hasConnection: boolean
 }
 

@@ -39,7 +39,7 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
   #deferrals = 0
   #timer: Timer | undefined
   /** Set while a transport has the request. */
-  #abort: ((mayFinish: boolean) => void) | undefined
+  #abort: (() => void) | undefined
 
   constructor(outgoing: OutgoingRequest, listener: ResponseListener, deps: PeerRequestDeps) {
     this.outgoing = outgoing
@@ -78,12 +78,7 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
 
   cancel(): void {
     this.#listener = ignoreResponse
-    this.#finish(false)
-  }
-
-  abandon(): void {
-    this.#listener = ignoreResponse
-    this.#finish(true)
+    this.#finish()
   }
 
   /** Stops the request, and reports an error to its listener. */
@@ -93,12 +88,12 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
     const report = (): void => {
       this.#listener.failed(error, mayHaveBeenSent)
     }
-    this.#finish(kind === 'short')
+    this.#finish()
     if (kind === 'blocking') void this.#deps.failures.wait().then(report)
     else queueMicrotask(report)
   }
 
-  onSend(abort: (mayFinish: boolean) => void): string[] {
+  onSend(abort: () => void): string[] {
     const { address, guard, health, clock } = this.#deps
     const all = [...this.outgoing.headers]
     const clusterId = guard?.id
@@ -145,7 +140,7 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
     this.#abort = undefined
     if (this.#state === 'deferred') this.resend()
     else if (this.#state === 'responding') {
-      this.#finish(true)
+      this.#finish()
       this.#listener.end()
     }
   }
@@ -155,12 +150,12 @@ export class PeerRequest implements InFlightRequest, TransportRequest {
     this.interrupt(error, mayHaveBeenSent)
   }
 
-  #finish(mayFinish: boolean): void {
+  #finish(): void {
     const abort = this.#abort
     this.#state = 'done'
     this.#abort = undefined
     this.#timer?.cancel()
     this.#deps.remove(this)
-    abort?.(mayFinish)
+    abort?.()
   }
 }

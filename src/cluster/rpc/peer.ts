@@ -1,25 +1,19 @@
-import type { Socket } from 'node:net'
 import { TurnQueue } from '../../lib/async/turn-queue.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
 import type { ClusterGuard } from './cluster-guard.js'
-import { connect, type ConnectDeps, type NewConnection } from './connect.js'
+import { connect, type ConnectDeps } from './connect.js'
 import { MultiplexedTransport } from './multiplex/multiplexed-transport.js'
-import { byKind, ignoreResponse, requestKinds } from './outgoing-request.js'
+import { byKind, requestKinds } from './outgoing-request.js'
 import type { InFlightRequest, OutgoingRequest, ResponseListener } from './outgoing-request.js'
 import { PeerHealth } from './peer-health.js'
 import { PeerRequest, type PeerRequestDeps } from './peer-request.js'
-import type { Transport, TransportDeps } from './transport.js'
-import { goneError, hungUpError } from './unreachable.js'
+import type { TransportDeps } from './transport.js'
+import { goneError } from './unreachable.js'
 import { InFlight } from '../../lib/data/in-flight.js'
 
 /** Maximum pending requests. Each kind is counted separately, so that other kinds cannot crowd out a heartbeat. */
 const maxPending = 65_536
-/**
- * Bounds on the concurrent attempts to connect to a responsive peer. Within these bounds, the limit is the number of
- * open connections.
- */
-const maxAttempts = { min: 4, max: 64 }
 const failuresPerTurn = 64
 
 export interface PeerDeps extends ConnectDeps {
@@ -40,9 +34,7 @@ export class Peer {
   /** The pending requests that only lack a connection. */
   readonly #waiting = byKind(() => new Set<PeerRequest>())
   readonly #attempts = new Set<{ cancel(): void }>()
-  readonly #multiplexed: MultiplexedTransport
-  /** Set once the peer has turned out to run an earlier release. */
-  #http1: Transport | undefined
+  readonly #transport: MultiplexedTransport
   #usedAt: number
 
   constructor(address: string, deps: PeerDeps) {
@@ -65,7 +57,7 @@ export class Peer {
         this.#waiting[request.outgoing.kind].delete(request)
       },
     }
-    this.#multiplexed = new MultiplexedTransport(this.#deps)
+    this.#transport = new MultiplexedTransport(this.#deps)
   }
 
   /** Milliseconds since the last request; 0 while one is pending. */
@@ -77,13 +69,12 @@ export class Peer {
     return this.#pending.continuous.size + this.#pending.blocking.size > 0
   }
 
-  /** @throws MusterError CLUSTER_BUSY if too many requests are pending, CLUSTER_OLD_SERVER for a blocking query */
+  /** @throws MusterError CLUSTER_BUSY if too many requests are pending */
   send(outgoing: OutgoingRequest, listener: ResponseListener): InFlightRequest {
     const { address, clock } = this.#deps
     const pending = this.#pending[outgoing.kind]
     if (pending.size >= maxPending)
       throw new MusterError('CLUSTER_BUSY', `${maxPending} requests to ${address} are already in flight`)
-    if (outgoing.kind === 'blocking' && this.#transport.rejects?.(outgoing, pending.size) === true) throw oldServerError
     const request = new PeerRequest(outgoing, listener, this.#deps)
     this.#usedAt = clock.monotonic()
     request.id = pending.add(request)
@@ -103,20 +94,18 @@ export class Peer {
   /** Sends waiting blocking queries and later requests over new connections. The other requests in flight finish. */
   reconnect(): void {
     this.#retire()
-    this.#multiplexed.moveBlockingQueries()
+    this.#transport.moveBlockingQueries()
   }
 
   #retire(): void {
     for (const attempt of this.#attempts) attempt.cancel()
     this.#attempts.clear()
-    this.#multiplexed.retire()
-    this.#http1?.retire()
+    this.#transport.retire()
     this.#dispatch()
   }
 
   closeRetired(error: Error): void {
-    this.#multiplexed.closeRetired(error)
-    this.#http1?.closeRetired(error)
+    this.#transport.closeRetired(error)
   }
 
   close(error: Error): void {
@@ -129,8 +118,7 @@ export class Peer {
   check(): void {
     const { state, silentMs } = this.health
     const isSilent = state === 'slow' && silentMs >= this.#deps.timings().failoverMs
-    this.#multiplexed.check()
-    this.#http1?.check()
+    this.#transport.check()
     if (isSilent && this.#hasPending && this.#mayConnect()) this.#connect()
     this.#dispatch()
   }
@@ -139,79 +127,47 @@ export class Peer {
     return requestKinds.some(kind => this.#pending[kind].size > 0)
   }
 
-  /** A peer that has closed all its connections may have been upgraded. */
-  get #transport(): Transport {
-    return this.#http1 !== undefined && this.#http1.size > 0 ? this.#http1 : this.#multiplexed
-  }
-
   /** Sends the waiting requests that have a connection, and opens connections for the others. */
   readonly #dispatch = (): void => {
-    const transport = this.#transport
     for (const kind of requestKinds)
       for (const request of this.#waiting[kind]) {
-        if (!transport.send(request)) break
+        if (!this.#transport.send(request)) break
         this.#waiting[kind].delete(request)
       }
-    const missing = transport.missingConnections(this.#waiting)
+    const missing = this.#transport.missingConnections(this.#waiting)
     while (this.#attempts.size < missing && this.#mayConnect()) this.#connect()
   }
 
   #mayConnect(): boolean {
     const { isInContact, isCongested } = this.health
-    const { min, max } = maxAttempts
-    return this.#attempts.size < (!isInContact || isCongested ? 1 : Math.min(max, Math.max(min, this.#transport.size)))
+    return this.#attempts.size === 0 || (isInContact && !isCongested)
   }
 
   #connect(): void {
     const { address, timings } = this.#deps
-    const onFailed = (error: Error, isAccepted = true): void => {
-      if (!this.#attempts.delete(attempt)) return
-      this.health.recordFailure(error)
-      this.#fail(error, request => !request.hasConnection)
-      // The peer is gone if its host did not accept this connection and the open connections are silent. A peer that is
-      // merely slow would show at least one of these signs of life.
-      if (!isAccepted && this.health.silentMs >= timings().connectMs) this.close(goneError(address))
-    }
-    const onConnected = async ({ socket, isMultiplexed }: NewConnection): Promise<void> => {
-      try {
-        const transport = isMultiplexed ? this.#multiplexed : await this.#loadHttp1()
-        if (socket.destroyed || !this.#attempts.delete(attempt)) throw hungUpError()
-        this.#add(transport, socket)
-      } catch (error) {
-        socket.destroy()
-        onFailed(error as Error)
-      }
-    }
     const attempt = {
       cancel: connect(this.#deps, address, timings(), (outcome, isAccepted) => {
-        if (outcome instanceof Error) onFailed(outcome, isAccepted)
-        else void onConnected(outcome)
+        this.#attempts.delete(attempt)
+        if (outcome instanceof Error) {
+          this.#onConnectFailed(outcome, isAccepted)
+          return
+        }
+        this.health.recordContact()
+        this.#transport.add(outcome, this.#waiting)
+        this.#dispatch()
       }),
     }
     this.#attempts.add(attempt)
     this.health.recordExpectation()
   }
 
-  /** Loaded on demand, because undici takes several megabytes. */
-  async #loadHttp1(): Promise<Transport> {
-    const { Http1Pool } = await import('../../compat/http1-pool.js')
-    return (this.#http1 ??= new Http1Pool(this.#deps, ping => {
-      if (this.#waiting.short.size === 0) this.send(ping, ignoreResponse)
-    }))
-  }
-
-  #add(transport: Transport, socket: Socket): void {
-    const isFirst = transport.size === 0
-    this.health.recordContact()
-    transport.add(socket, this.#waiting)
-    for (const other of [this.#multiplexed, this.#http1]) if (other !== transport) other?.retire()
-    // Blocking queries that were queued before the peer's release was known may exceed the limit of its transport.
-    let admitted = 0
-    for (const request of isFirst ? this.#pending.blocking : []) {
-      if (transport.rejects?.(request.outgoing, admitted) === true) request.interrupt(oldServerError)
-      else admitted++
-    }
-    this.#dispatch()
+  #onConnectFailed(error: Error, isAccepted: boolean): void {
+    const { address, timings } = this.#deps
+    this.health.recordFailure(error)
+    this.#fail(error, request => !request.hasConnection)
+    // The peer is gone if its host did not accept this connection and the open connections are silent. A peer that is
+    // merely slow would show at least one of these signs of life.
+    if (!isAccepted && this.health.silentMs >= timings().connectMs) this.close(goneError(address))
   }
 
   #fail(error: Error, isAffected: (request: PeerRequest) => boolean): void {
@@ -219,12 +175,3 @@ export class Peer {
       for (const request of [...this.#pending[kind]]) if (isAffected(request)) request.interrupt(error)
   }
 }
-
-const oldServerError = new MusterError(
-  'CLUSTER_OLD_SERVER',
-  'too many blocking queries for a server of an earlier release',
-  {
-    status: 429,
-    hint: 'upgrade the servers, or use fewer watches on this machine',
-  },
-)

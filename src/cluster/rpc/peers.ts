@@ -45,7 +45,7 @@ export class Peers {
       queueMicrotask(() => {
         listener.failed(error as Error, false)
       })
-      return { cancel: () => undefined, abandon: () => undefined, hasConnection: false }
+      return { cancel: () => undefined, hasConnection: false }
     }
   }
 

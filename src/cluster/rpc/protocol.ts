@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
-import { version } from '../../version.js'
+import { outdatedRemedy, previousRelease, version } from '../../version.js'
 
 /*
  * The HTTP protocol between agents: versions, header names, paths and the encoding of errors.
@@ -8,7 +8,7 @@ import { version } from '../../version.js'
 
 /**
  * Supported protocol versions. New RPCs and optional fields need no new version. An incompatible change raises
- * `highest` only, and src/compat serves the previous RPCs.
+ * `highest`. The next release then deletes the previous form of the RPC, and raises `lowest`.
  */
 const supported = { lowest: 1, highest: 1 } as const
 
@@ -24,20 +24,17 @@ export const headers = {
   proof: 'muster-proof',
   /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
   elsewhere: 'muster-elsewhere',
-  /** The agent has closed its port, and has done nothing. Sent only on a multiplexed connection. */
+  /** The agent has closed its port, and has done nothing. */
   closing: 'muster-closing',
   /** On every response of an overloaded server: the milliseconds for which it does not want work that can wait. */
   busy: 'muster-busy',
-  /** Marks a request that can wait. No other request gets `deferred`, which older agents do not understand. */
+  /** Marks a request that can wait. No other request gets `deferred`. */
   deferrable: 'muster-deferrable',
   /** The server was busy and has done nothing. The sender repeats the request there. */
   deferred: 'muster-deferred',
   /** The sender's cluster ID. It has no meaning on the WAN port. */
   cluster: 'muster-cluster',
-  /**
-   * The cluster ID that the sender expects at a WAN port. It cannot share the header above, which an earlier release
-   * passes on from a client agent to other datacenters.
-   */
+  /** The cluster ID that the sender expects at a WAN port. */
   wanCluster: 'muster-wan-cluster',
   /** The agent is not in the cluster that the request names, and has done nothing. */
   otherCluster: 'muster-other-cluster',
@@ -46,7 +43,7 @@ export const headers = {
 /** This agent's value for {@link headers.protocol}. */
 export const protocolRange = `${supported.lowest}-${supported.highest}`
 
-/** Paths for RPCs (`POST /rpc/<area>/<verb>`) and the liveness ping (204). */
+/** Paths for RPCs (`POST /rpc/<area>/<verb>`) and for the request that upgrades a plaintext connection. */
 export const methodPath = '/rpc/'
 export const pingPath = '/rpc/ping'
 
@@ -100,6 +97,13 @@ export const notMusterError = (who: string): MusterError =>
   new MusterError('CLUSTER_PROTOCOL', `${who} does not speak muster's protocol`, {
     status: 400,
     hint: 'the cluster port (8301, WAN 8302) is for muster agents only; the HTTP API is on port 8500',
+  })
+
+/** The error for an agent that lacks the multiplexed protocol. With status 503, that agent retries until its upgrade. */
+export const outdatedError = (who: string): MusterError =>
+  new MusterError('CLUSTER_OUTDATED', `${who} runs a release of muster that is older than ${previousRelease}`, {
+    status: 503,
+    hint: outdatedRemedy,
   })
 
 interface WireError {

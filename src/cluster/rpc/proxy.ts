@@ -70,7 +70,6 @@ export function proxy(
         headers: forwardedHeaders(request, options.requestHeaders ?? []),
         body: body?.read() ?? options.body ?? null,
         isRepeatable,
-        hasFewWatches: options.hasFewWatches === true,
         deferMs: isRepeatable && method === 'GET' && options.mayDefer === true ? peers.timings.deferMs : 0,
       },
       relay,

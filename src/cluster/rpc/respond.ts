@@ -4,7 +4,6 @@ import type { ClusterGuard } from './cluster-guard.js'
 import { encodeError, headers, methodPath } from './protocol.js'
 import type { RpcPort } from './types.js'
 import type { ServedResponse } from '../../lib/http/messages.js'
-import { isBatch } from '../../compat/request-batches.js'
 
 /*
  * Writes responses on the cluster ports: JSON for RPCs, and plain-text errors for forwarded HTTP API requests.
@@ -26,8 +25,6 @@ export function respondError(response: ServedResponse, error: unknown): void {
   if (response.destroyed || response.headersSent) return
   const { status, json } = encodeError(error)
   response.setHeader(headers.error, '1')
-  // Do not read the rest of the request's body.
-  if (!response.req.complete) response.setHeader('connection', 'close')
   respond(response, status, json)
 }
 
@@ -35,13 +32,12 @@ export function respondError(response: ServedResponse, error: unknown): void {
 function respondTextError(response: ServedResponse, error: unknown): void {
   const { status, hint } = error instanceof MusterError ? error : { status: 500, hint: undefined }
   const bytes = Buffer.from(hint === undefined ? errorMessage(error) : `${errorMessage(error)}\n${hint}`)
-  if (!response.req.complete) response.setHeader('connection', 'close')
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'content-length': bytes.length })
   response.end(bytes)
 }
 
 /** Whether a request on a cluster port is for the HTTP API. */
-export const isForApi = (path = ''): boolean => path.startsWith('/v1/') || isBatch(path)
+export const isForApi = (path = ''): boolean => path.startsWith('/v1/')
 
 /** Writes an error in the format that the sender of the request expects. */
 export function respondFailure(response: ServedResponse, error: unknown): void {
@@ -54,7 +50,6 @@ export function rejectOtherCluster(response: ServedResponse, guard: ClusterGuard
   const { headers: received, url = '' } = response.req
   const isRejected = !guard.admits(received[port === 'lan' ? headers.cluster : headers.wanCluster]?.toString())
   const { id } = guard
-  // An earlier release would pass the header of an API response on to its client.
   if (id !== undefined && (isRejected || url.startsWith(methodPath))) response.setHeader(headers.cluster, id)
   if (isRejected) respondUnprocessed(response, headers.otherCluster)
   return isRejected

@@ -11,8 +11,8 @@ import type { ClusterGuard } from './cluster-guard.js'
 import { ClusterPort, type ClusterPortDeps, type RpcListen } from './cluster-port.js'
 import { FailoverRedirector } from './failover-redirector.js'
 import { ForwardedRequests } from './forwarded-requests.js'
-import { checkProtocol, headers, pingPath, protocolRange } from './protocol.js'
-import { isForApi, rejectOtherCluster, respond, respondFailure, respondUnprocessed } from './respond.js'
+import { checkProtocol, headers, protocolRange } from './protocol.js'
+import { isForApi, rejectOtherCluster, respondFailure, respondUnprocessed } from './respond.js'
 import { RpcMethods } from './rpc-methods.js'
 import type {
   ApiListener,
@@ -194,7 +194,7 @@ class HttpRpcServer implements RpcServer {
     const isDeferrable = request.headers[headers.deferrable] !== undefined
     if (isDeferrable) this.#deferrableLoad.count(request.socket)
     const defers = this.#deferrableLoad.isHigh || this.acceptDelayMs >= overloadMs.accept
-    // A server that is busy but defers nothing reports 1 ms. Callers of any release then expect slow responses, but do
+    // A server that is busy but defers nothing reports 1 ms. Callers then expect slow responses, but do
     // not hold their requests back.
     response.setHeader(headers.busy, defers ? retryAfterMs : 1)
     return defers && isDeferrable
@@ -211,8 +211,7 @@ class HttpRpcServer implements RpcServer {
       if (isDeferred) {
         this.#deferrals.add()
         respondUnprocessed(response, headers.deferred)
-      } else if (path === pingPath) respond(response, 204)
-      else if (isForApi(path)) this.#forwarded.serve(request, response, port)
+      } else if (isForApi(path)) this.#forwarded.serve(request, response, port)
       else void this.#methods.serve(port, path, request, response)
     } catch (error) {
       respondFailure(response, error)

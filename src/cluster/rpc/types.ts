@@ -4,7 +4,6 @@ import type { Timings } from '../timings.js'
 import type { PeerHealth } from './peer-health.js'
 import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 import type { Problem } from '../../lib/problem.js'
-import type { OutgoingRequest } from './outgoing-request.js'
 
 /*
  * The interfaces of the transport between agents, which carries RPCs (JSON over HTTP) and forwarded HTTP API requests.
@@ -172,7 +171,7 @@ export interface RpcCallOptions extends RpcStreamOptions {
  * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
  * read. Headers are flat lists of names and values, added to the request and prepended to the response.
  */
-export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'>, Pick<OutgoingRequest, 'hasFewWatches'> {
+export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'> {
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]
@@ -183,7 +182,7 @@ export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'>, Pick<O
  * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
  * idempotent.
  */
-export interface InternalRequest extends Pick<RpcStreamOptions, 'mayDefer'>, Pick<OutgoingRequest, 'hasFewWatches'> {
+export interface InternalRequest extends Pick<RpcStreamOptions, 'mayDefer'> {
   readonly method: 'GET' | 'PUT'
   readonly target: string
   readonly body?: Buffer

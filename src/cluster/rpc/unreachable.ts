@@ -7,7 +7,7 @@ import { unpinned } from './pinned-address.js'
  */
 export function unreachable(address: string, mayHaveBeenSent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined
-  const hungUp = ['CLUSTER_HUNG_UP', 'UND_ERR_SOCKET'].includes(errorCode(reason) ?? '')
+  const hungUp = errorCode(reason) === 'CLUSTER_HUNG_UP'
   const detail = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
   return new MusterError(
     'CLUSTER_UNREACHABLE',

@@ -336,7 +336,7 @@ export class Endpoints {
       responseHeaders: isFirstHop ? common : [],
       ...(body && { body }),
     }
-    const forward = (hasFewWatches = false) => exchange.forward(upstreams, Object.assign(options, { hasFewWatches }))
+    const forward = () => exchange.forward(upstreams, options)
     const response = await (isBlockingQuery(exchange.method, url)
       ? this.#deps.watchLimit.run(callerOf(exchange, query), forward)
       : forward())

@@ -76,13 +76,12 @@ export const inProcessExchange = (
   header: name => headerValue(callerHeaders, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
-  forward: async (upstreams, { target, mayDefer, hasFewWatches, requestHeaders: headers }) => {
+  forward: async (upstreams, { target, mayDefer, requestHeaders: headers }) => {
     const response = await upstreams.request(
       {
         method,
         target,
         mayDefer,
-        hasFewWatches,
         headers: [...callerHeaders, ...headers],
         reserve,
         ...(method === 'PUT' && { body }),

@@ -28,7 +28,7 @@ export class FairQuota {
   take(caller: string, amount: number): boolean {
     const fits = this.heldBy(caller) + amount <= this.#free - amount
     if (fits) this.add(caller, amount)
-    else this.recordRejection(caller)
+    else this.#recordRejection(caller)
     return fits
   }
 
@@ -44,7 +44,7 @@ export class FairQuota {
     this.add(caller, -amount)
   }
 
-  recordRejection(caller: string): void {
+  #recordRejection(caller: string): void {
     this.#rejectedAt.delete(caller)
     evictOldest(this.#rejectedAt.set(caller, this.#clock.monotonic()), maxReported)
   }

@@ -1,3 +1,3 @@
 // Import this module dynamically instead of undici: a bundled CommonJS package would lose its named exports.
-export { Agent, Client, request } from 'undici'
+export { Agent, request } from 'undici'
 export { connector } from './connector.js'

@@ -24,22 +24,20 @@ export function rejectConnection(socket: Duplex, response: string, lingerMs = de
   }, lingerMs).unref()
 }
 
-/** Builds a complete plain text response. `status` is the code and reason; `headers` are whole lines. */
-export const rawResponse = (status: string, message: string, headers: readonly string[] = []): string =>
+/** Builds a complete plain text response. `status` is the code and reason. */
+export const rawResponse = (status: string, message: string): string =>
   [
     `HTTP/1.1 ${status}`,
     'Content-Type: text/plain; charset=utf-8',
     `Content-Length: ${Buffer.byteLength(message)}`,
     'Connection: close',
-    ...headers,
     '',
     message,
   ].join('\r\n')
 
 /** Builds the response to a request whose URL and headers exceed `limit` bytes. `name` identifies the limit. */
-export const headersTooLarge = (limit: number, name: string, headers?: readonly string[]): string =>
+export const headersTooLarge = (limit: number, name: string): string =>
   rawResponse(
     '431 Request Header Fields Too Large',
     `Request URL and headers too large, max size: ${limit} bytes (${name}).`,
-    headers,
   )

@@ -4,6 +4,9 @@ import net, { type AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { createRpcClient } from '../../../src/cluster/rpc/index.js'
 import { openToAgents } from '../../../src/cluster/index.js'
+import { ignoreResponse } from '../../../src/cluster/rpc/outgoing-request.js'
+import { Peers } from '../../../src/cluster/rpc/peers.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import { sendRequest } from '../../http/support/send-request.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testRpcServer } from '../../support/rpc-server.js'
@@ -15,16 +18,23 @@ async function busyServer(t: Test, { agents = 8, requestsEach = 13 } = {}) {
   const served: string[] = []
   const serverClock = new FakeClock()
   const server = testRpcServer({ clock: serverClock })
-  server.setLoad(() => load.retryAfterMs)
+  let seen = 0
+  server.setLoad(() => {
+    seen++
+    return load.retryAfterMs
+  })
   server.handle('test/echo', openToAgents, async body => void served.push(String(body)))
   server.handleStream('test/stream', openToAgents, async body => void served.push(String(body)))
   server.serveApi((request, response) => response.end(String(served.push(request.url ?? ''))))
   await server.start()
-  const headers = { 'muster-protocol': '1-1', 'muster-deferrable': '1' }
+  const address = `127.0.0.1:${server.ports.lan}`
   for (let i = 0; i < agents; i++) {
-    const agent = new http.Agent({ keepAlive: true, maxSockets: 1 })
-    for (let j = 0; j < requestsEach; j++) await sendRequest(server.ports.lan, '/rpc/ping', { headers, agent })
-    agent.destroy()
+    const peers = new Peers({ clock: systemClock })
+    const headers = ['muster-protocol', '1-1', 'muster-deferrable', '1']
+    const request = { kind: 'long', method: 'POST', path: '/rpc/test/absent', headers, body: null } as const
+    for (let j = 0; j < requestsEach; j++) peers.send(address, { ...request, isRepeatable: false }, ignoreResponse)
+    await until('the server has seen the requests', () => seen >= (i + 1) * requestsEach)
+    peers.close()
   }
   const clock = new FakeClock()
   const client = createRpcClient({ clock })
@@ -32,7 +42,6 @@ async function busyServer(t: Test, { agents = 8, requestsEach = 13 } = {}) {
     client.close()
     await server.close()
   })
-  const address = `127.0.0.1:${server.ports.lan}`
   const { signal } = new AbortController()
   const deferrable = () =>
     Promise.all([
@@ -84,7 +93,7 @@ void t.test('a server that stays busy serves a deferred request after a quarter 
   await deferred
 })
 
-void t.test('neither an application nor an older agent gets a deferral or the header of a busy server', async t => {
+void t.test('an application gets neither a deferral nor the header of a busy server', async t => {
   const { client, address } = await busyServer(t)
   const agent = http.createServer((request, response) => void client.proxy(address, request, response))
   await once(agent.listen(0, '127.0.0.1'), 'listening')

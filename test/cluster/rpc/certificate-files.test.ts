@@ -1,7 +1,3 @@
-import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
-import https from 'node:https'
-import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { tlsVersions } from '../../../src/lib/net/certificates/tls-settings.js'
@@ -210,7 +206,10 @@ void t.test('a cluster can migrate its RPCs to TLS certificate files one agent a
 
 void t.test('with auto_encrypt, an agent without a certificate cannot forward API requests', async t => {
   const { lan } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
-  const options = { headers: { 'muster-protocol': '1-1' }, rejectUnauthorized: false, agent: false }
-  const [response] = (await once(https.get(`https://${lan}/v1/kv/a`, options), 'response')) as [IncomingMessage]
-  t.match(await text(response), /presented no certificate/)
+  const client = createRpcClient({ clock: systemClock, secured: { identity: agent(t), trusted: 'servers' } })
+  t.teardown(() => {
+    client.close()
+  })
+  const { body } = await client.request(lan, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
+  t.match(body, /presented no certificate/)
 })

@@ -14,9 +14,10 @@ import {
 } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { MusterError } from '../../../src/lib/errors.js'
-import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { sendRequest } from '../../http/support/send-request.js'
+import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 import { until } from '../../support/until.js'
 import { noRequirements } from '../../support/rpc-without-acls.js'
 import { failure } from './failure.js'
@@ -123,16 +124,13 @@ void t.test('a peer with an incompatible protocol version is rejected with a cle
   const stranger = await sendRequest(Number(port), '/v1/agent/self')
   t.equal(stranger.status, 400)
   t.match(stranger.body, /the HTTP API is on port 8500/)
-  const newer = await sendRequest(Number(port), '/rpc/test/echo', {
-    method: 'POST',
-    headers: { 'muster-protocol': '7-9' },
+  const echo = (range: string) =>
+    sendAsAgent(lan, 'POST', '/rpc/test/echo', { body: '1', headers: { 'muster-protocol': range } })
+  t.match(JSON.parse((await echo('7-9')).body), {
+    code: 'CLUSTER_PROTOCOL',
+    message: /speaks versions 7 to 9 .* this one 1 to 1/,
   })
-  t.match(newer.json(), { code: 'CLUSTER_PROTOCOL', message: /speaks versions 7 to 9 .* this one 1 to 1/ })
-  t.equal(
-    (await sendRequest(Number(port), '/rpc/ping', { headers: { 'muster-protocol': '1-9' } })).status,
-    204,
-    'overlapping version ranges are accepted',
-  )
+  t.strictSame(await echo('1-9'), { status: 200, body: '1' }, 'overlapping version ranges are accepted')
 
   const other = http.createServer((_request, response) => {
     response.end('{}')
@@ -143,9 +141,36 @@ void t.test('a peer with an incompatible protocol version is rejected with a cle
     other.close()
   })
   t.match(await failure(calls(t).call(`127.0.0.1:${(other.address() as AddressInfo).port}`, 'test/echo', 1)), {
-    code: 'CLUSTER_PROTOCOL',
+    code: 'CLUSTER_UNREACHABLE',
+    message: /does not speak muster's protocol/,
   })
   t.ok(server.ports.wan > 0)
+})
+
+void t.test('an agent that speaks only HTTP/1.1 is not served or called, and both errors give the way out', async t => {
+  const log = new RecordingLog()
+  const { server } = await open(t, { log }, server => {
+    server.handle('test/echo', noRequirements, () => Promise.resolve(t.fail('the RPC has run')))
+    server.serveApi(() => t.fail('the request was served'))
+  })
+  const headers = { 'muster-protocol': '1-1' }
+  for (const path of ['/rpc/test/echo', '/v1/kv/a'])
+    t.match(await sendRequest(server.ports.lan, path, { method: 'PUT', headers, body: '1' }), {
+      status: 503,
+      body: /older than \d.*stop all agents and upgrade them together/s,
+    })
+  t.strictSame(log.messages('warn'), ['rejected agent connection'])
+
+  const methods: unknown[] = []
+  const outdated = http.createServer((request, response) => {
+    methods.push(request.method)
+    response.writeHead(204, headers).end()
+  })
+  await new Promise<void>(resolve => outdated.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => outdated.close())
+  const error = await failure(calls(t).call(`127.0.0.1:${(outdated.address() as AddressInfo).port}`, 'test/echo', 1))
+  t.match(error, { message: /older than \d/, hint: /stop all agents and upgrade them together/ })
+  t.strictSame([wasNotSent(error), methods], [true, ['HEAD']])
 })
 
 void t.test('an RPC that was never sent is distinguished from one that got no response', async t => {
@@ -397,40 +422,4 @@ void t.test('a forwarding loop is stopped with status 508 after four agents', as
   const reply = await sendRequest(port, '/v1/kv/a')
   t.equal(reply.status, 508)
   t.match(reply.body, /more than 4 agents/)
-})
-
-void t.test('after an idle period, a forwarded request reuses the heartbeat connection', async t => {
-  const held: http.ServerResponse[] = []
-  const server = http.createServer((request, response) => {
-    response.setHeader('muster-protocol', request.headers['muster-protocol'] ?? '')
-    if (request.url === '/v1/held') held.push(response)
-    else response.end('1')
-  })
-  let connections = 0
-  server.on('connection', () => connections++)
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const client = calls(t)
-  t.teardown(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
-  const get = (target: string) => client.request(address, { method: 'GET', target }, new AbortController().signal)
-  await client.call(address, 'test/beat', 1)
-  for (let i = 0; i < 3; i++) {
-    // A connection can be used again from the next turn on.
-    await nextTurn()
-    t.equal((await get('/v1/kv/a')).body, '1')
-  }
-  t.equal(connections, 1)
-  await nextTurn()
-  const blocked = get('/v1/held')
-  await until('the query blocks', () => held.length === 1)
-  t.equal(await client.call(address, 'test/beat', 1), 1, 'a blocking query does not delay a heartbeat')
-  t.equal(connections, 2)
-  const more = Array.from({ length: 20 }, () => get('/v1/held'))
-  await until('all queries block', () => held.length === 21)
-  t.equal(await client.call(address, 'test/beat', 1), 1, 'many blocking queries do not delay it either')
-  for (const response of held) response.end('1')
-  await Promise.all([blocked, ...more])
 })

@@ -3,7 +3,7 @@ import { localCredentialHeader } from '../../../src/model/acl/local-credential.j
 import { localCredential } from '../support/acl.js'
 import { startWorld } from './world.js'
 import { testRpcServer } from '../../support/rpc-server.js'
-import { sendRequest } from '../support/send-request.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 
 const withCredential = (secret = localCredential.secret, more = {}) => ({
   headers: { [localCredentialHeader]: secret, ...more },
@@ -36,7 +36,9 @@ void t.test('the local credential does not count on a cluster port', async t => 
   await rpc.start()
   t.teardown(() => rpc.close())
   const path = '/v1/agent/service/deregister/api-1'
-  const options = { method: 'PUT', ...withCredential(undefined, { 'muster-protocol': '1-1' }) }
-  t.match(await sendRequest(rpc.ports.lan, path, options), { status: 403, body: /^Permission denied/ })
+  t.match(await sendAsAgent(`127.0.0.1:${rpc.ports.lan}`, 'PUT', path, withCredential()), {
+    status: 403,
+    body: /^Permission denied/,
+  })
   t.equal((await put(path, undefined, withCredential())).status, 200)
 })

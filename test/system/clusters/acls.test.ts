@@ -5,6 +5,7 @@ import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { startNetwork } from '../../support/net.js'
 import { until } from '../../support/until.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 
 /** How long client agents cache a resolved token. */
 const tokenTtl = 2000
@@ -148,22 +149,14 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
     ['servers/remove', { id: 'x' }],
     ['member/force-leave', { name: 's1', prune: true }],
   ] as const) {
-    const result = await fetch(`http://${s1.address}:8301/rpc/${method}`, {
-      method: 'POST',
-      headers: { 'muster-protocol': '1-1' },
-      body: JSON.stringify(body),
-    })
-    t.ok([400, 403].includes(result.status), `${method} is rejected: ${result.status} ${await result.text()}`)
+    const result = await sendAsAgent(`${s1.address}:8301`, 'POST', `/rpc/${method}`, { body })
+    t.ok([400, 403].includes(result.status), `${method} is rejected: ${result.status} ${result.body}`)
   }
 
   // A client agent sends tokens to its servers, so it must ignore servers that an unknown caller names.
   const greet = async (greeting: object) => {
-    const result = await fetch(`http://${c1.address}:8301/rpc/join/hello`, {
-      method: 'POST',
-      headers: { 'muster-protocol': '1-1' },
-      body: JSON.stringify(greeting),
-    })
-    return (await result.json()) as { readonly servers: readonly { readonly name: string }[] }
+    const result = await sendAsAgent(`${c1.address}:8301`, 'POST', '/rpc/join/hello', { body: greeting })
+    return JSON.parse(result.body) as { readonly servers: readonly { readonly name: string }[] }
   }
   const [known] = (await greet({})).servers
   const evil = { ...known, id: 'deadbeef-0000-4000-8000-000000000001', name: 'evil', address: '192.0.2.66' }

@@ -9,6 +9,7 @@ import type { ClusterAgent, ClusterAgentOptions } from '../../support/cluster-ag
 import { newCluster, type Cluster } from '../../support/cluster.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 
 const acl = { enabled: true, default_policy: 'deny' }
 
@@ -24,14 +25,19 @@ const read = <Body>(agent: ClusterAgent, target: string) =>
   agent.get<Body>(`/v1/${target}${target.includes('?') ? '&' : '?'}token=${root}`)
 
 async function send(url: string, method: string, token: string, body?: unknown) {
-  const headers = { 'muster-protocol': '1-1', 'X-Consul-Token': token }
+  const headers = { 'X-Consul-Token': token }
   const response = await fetch(url, { method, headers, body: JSON.stringify(body ?? {}) })
   return { status: response.status, text: await response.text() }
+}
+async function sendToClusterPort(agent: ClusterAgent, method: string, path: string, token: string, body: unknown = {}) {
+  const request = { body: JSON.stringify(body), headers: { 'X-Consul-Token': token } }
+  const { status, body: text } = await sendAsAgent(`${agent.address}:8301`, method, path, request)
+  return { status, text }
 }
 const put = async (agent: ClusterAgent, token: string, target: string, body?: unknown): Promise<number> =>
   (await send(`${agent.url}/v1/${target}`, 'PUT', token, body)).status
 const call = (agent: ClusterAgent, token: string, method: string, body: unknown) =>
-  send(`http://${agent.address}:8301/rpc/${method}`, 'POST', token, body)
+  sendToClusterPort(agent, 'POST', `/rpc/${method}`, token, body)
 
 const addServer = (cluster: Cluster, name: string, options: Partial<ClusterAgentOptions> = {}) =>
   cluster.add({
@@ -118,8 +124,8 @@ t.test("one client agent's tokens change no other node through the cluster ports
     for (const target of ['service/deregister/db?', 'service/maintenance/db?enable=true', 'check/deregister/beat?']) {
       t.equal(await put(other.agent, token, `agent/${target}`), 403, target)
       t.equal(await put(server, token, `agent/${target}&node=c2`), 403, `${target}, forwarded`)
-      const url = `http://${other.agent.address}:8301/v1/agent/${target}&node=c1`
-      t.match(await send(url, 'PUT', token), { status: 403, text: 'Permission denied' }, `${target}, misrouted`)
+      const response = await sendToClusterPort(other.agent, 'PUT', `/v1/agent/${target}&node=c1`, token)
+      t.match(response, { status: 403, text: 'Permission denied' }, `${target}, misrouted`)
     }
     t.equal(await put(other.agent, token, 'agent/service/register', { Name: 'db' }), 403)
     t.equal(await put(other.agent, token, 'agent/check/fail/beat'), 403)

@@ -8,6 +8,7 @@ import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster, startCluster } from '../../support/cluster.js'
 import { commandLine } from '../../support/command-line.js'
 import { until } from '../../support/until.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 
 const root = '10000000-0000-4000-8000-000000000001'
 
@@ -95,12 +96,8 @@ t.test('a token sees the problems that the agent itself would show it, and repor
   t.ok(views.size >= 10, `${views.size} different views`)
 
   const post = (method: string, body: object, token: string) =>
-    fetch(`http://${server.address}:8301/rpc/${method}`, {
-      method: 'POST',
-      headers: { 'muster-protocol': '1-1', 'X-Consul-Token': token },
-      body: JSON.stringify(body),
-    })
-  const { self } = (await (await post('join/hello', {}, '')).json()) as { self: { id: string } }
+    sendAsAgent(`${server.address}:8301`, 'POST', `/rpc/${method}`, { body, headers: { 'X-Consul-Token': token } })
+  const { self } = JSON.parse((await post('join/hello', {}, '')).body) as { self: { id: string } }
   t.equal((await post('fleet/reports', { to: self.id, withClients: true }, root)).status, 403, 'only for servers')
   const bound = await tokenWith('node_prefix "" { policy = "write" }', {
     BoundNode: 'other',

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
 import { anonymousAccessor } from '../../../src/model/acl/access.js'
 import { allBut, only } from '../../http/access/holders.js'
 import { startCluster } from '../../support/cluster.js'
 import { rpcMethodNames } from '../../support/rpc-method-names.js'
+import { sendAsAgent } from '../../support/send-as-agent.js'
 
 const managementToken = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 
@@ -126,19 +126,9 @@ void t.test('every RPC method enforces its ACL permission, and an anonymous call
   await server.put('/v1/acl/policy', { Name: 'nothing', Rules: `${Rules} operator = "deny" keyring = "deny"` })
   await server.put(`/v1/acl/token/${anonymousAccessor}`, { Policies: [{ Name: 'nothing' }] })
   const post = async (target: string, body: unknown, token = '') => {
-    const response = await fetch(`http://${server.address}:8301${target}`, {
-      method: 'POST',
-      headers: { 'muster-protocol': '1-1', ...(token !== '' && { 'X-Consul-Token': token }) },
-      body: JSON.stringify(body),
-      signal: AbortSignal.timeout(20_000),
-    })
-    if (response.headers.get('content-type') !== 'application/x-ndjson')
-      return { status: response.status, text: await response.text() }
-    // A stream never ends, but sends its initial data at once.
-    const reader = response.body?.getReader()
-    const first = await Promise.race([reader?.read(), pause(500, undefined)])
-    await reader?.cancel()
-    return { status: response.status, text: Buffer.from(first?.value ?? []).toString() }
+    const request = { body: JSON.stringify(body), headers: token === '' ? {} : { 'X-Consul-Token': token } }
+    const { status, body: text } = await sendAsAgent(`${server.address}:8301`, 'POST', target, request)
+    return { status, text }
   }
   const hello = JSON.parse((await post('/rpc/join/hello', {})).text) as { readonly self: object }
   const evil = { ...hello.self, id: 'deadbeef-0000-4000-8000-000000000001', name: 'evil' }

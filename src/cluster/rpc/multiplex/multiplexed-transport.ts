@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { requestKinds, type RequestKind } from '../outgoing-request.js'
-import type { Transport, TransportDeps, TransportRequest, WaitingRequests } from '../transport.js'
+import type { TransportDeps, TransportRequest, WaitingRequests } from '../transport.js'
 import { OutgoingConnection } from './outgoing-connection.js'
 
 const roles = ['heartbeats', 'requests'] as const
@@ -9,7 +9,7 @@ type Role = (typeof roles)[number]
 const roleOf = (kind: RequestKind): Role => (kind === 'short' ? 'heartbeats' : 'requests')
 
 /** Two connections to an agent: one for heartbeats and the other quick RPCs, and one for all remaining requests. */
-export class MultiplexedTransport implements Transport {
+export class MultiplexedTransport {
   readonly #deps: TransportDeps
   readonly #current = new Map<Role, OutgoingConnection>()
   readonly #retired = new Set<OutgoingConnection>()
@@ -18,10 +18,6 @@ export class MultiplexedTransport implements Transport {
 
   constructor(deps: TransportDeps) {
     this.#deps = deps
-  }
-
-  get size(): number {
-    return this.#current.size
   }
 
   /** A new connection proves that the peer runs, so it replaces a connection that is still silent. */
@@ -44,6 +40,7 @@ export class MultiplexedTransport implements Transport {
     replaced.vacate()
   }
 
+  /** Returns false if the request must wait for a connection. */
   send(request: TransportRequest): boolean {
     return this.#current.get(roleOf(request.outgoing.kind))?.send(request) ?? false
   }
@@ -58,11 +55,13 @@ export class MultiplexedTransport implements Transport {
     }).length
   }
 
+  /** Call it every second. Pings a silent peer, and closes connections that are broken. */
   check(): void {
     for (const connection of [...this.#current.values(), ...this.#retired]) connection.check()
     this.#hasJustChecked = true
   }
 
+  /** Lets the requests in flight finish, and sends no others over the current connections. */
   retire(): void {
     for (const connection of this.#current.values()) this.#retire(connection)
     this.#current.clear()

@@ -1,19 +1,18 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { headers, multiplexProtocol, notMusterError, pingPath, protocolRange } from '../protocol.js'
+import { headers, multiplexProtocol, notMusterError, outdatedError, pingPath, protocolRange } from '../protocol.js'
 import { hungUpError } from '../unreachable.js'
 import { rawResponse, rejectConnection } from '../../../lib/http/reject-connection.js'
 
 /*
  * Switches a plaintext connection from HTTP/1.1 to frames. With TLS, the agents agree on that in the handshake (ALPN).
- * An earlier release ignores the offer and responds to the ping, after which the connection remains usable for HTTP.
  */
 
 const upgradeHeaders = `Connection: Upgrade\r\nUpgrade: ${multiplexProtocol}\r\n${headers.protocol}: ${protocolRange}\r\n\r\n`
 const maxResponseLength = 16 * 1024
 
-/** Resolves to whether the peer has switched. The request is a HEAD, so no response has a body. */
-export function requestUpgrade(socket: Socket, address: string): Promise<boolean> {
+/** Rejects unless the peer switches. The request is a HEAD, so no response has a body. */
+export function requestUpgrade(socket: Socket, address: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let response = ''
     const onClose = (): void => {
@@ -24,9 +23,8 @@ export function requestUpgrade(socket: Socket, address: string): Promise<boolean
       const mayBeHttp = 'HTTP/'.startsWith(response.slice(0, 5)) && response.length <= maxResponseLength
       if (mayBeHttp && !response.includes('\r\n\r\n')) return
       socket.off('readable', onReadable).off('close', onClose)
-      if (!response.startsWith('HTTP/1.1 ') || !response.endsWith('\r\n\r\n') || /^connection: close/im.test(response))
-        reject(notMusterError('it'))
-      else resolve(response.startsWith('HTTP/1.1 101 '))
+      if (response.startsWith('HTTP/1.1 101 ') && response.endsWith('\r\n\r\n')) resolve()
+      else reject(response.includes(`\r\n${headers.protocol}: `) ? outdatedError('it') : notMusterError('it'))
     }
     socket.on('readable', onReadable).on('close', onClose).on('error', reject)
     socket.write(`HEAD ${pingPath} HTTP/1.1\r\nHost: ${address}\r\n${upgradeHeaders}`)

@@ -25,7 +25,7 @@ for (const [name, frames] of Object.entries({
     const { server, held, beat } = await linkedAgents(t, { log })
     const socket = net.connect(server.ports.lan, '127.0.0.1')
     t.teardown(() => socket.destroy())
-    t.ok(await requestUpgrade(socket, 'server'))
+    await requestUpgrade(socket, 'server')
     socket.on('data', () => undefined).write(encodeFrames(frames))
     await until('the connection is closed', () => socket.closed)
     t.ok(held.every(({ destroyed }) => destroyed))

@@ -11,7 +11,7 @@ void t.test('the response to an upgrade is read even if it is buffered in severa
   const hasSwitched = requestUpgrade(socket as Socket, 'server')
   for (const char of 'HTTP/1.1 101 Switching Protocols\r\n\r\n') socket.push(char)
   setImmediate(() => socket.destroy())
-  t.equal(await hasSwitched, true)
+  await t.resolves(hasSwitched)
 })
 
 for (const protocol of ['h2c', multiplexProtocol])
