@@ -21,7 +21,6 @@ const unknownTexts = {
   'restarting': 'restarting',
   'denied': 'unknown, because the token lacks agent:read',
   'old-release': 'unknown, because releases before 0.5.0 do not report',
-  'old-server': 'no report; servers before 0.5.0 do not receive reports',
   'no-report': 'no recent report',
   'no-revisions': 'unknown, because deployments are reported only if the agent and its server run 0.6.0 or later',
   'node-denied': 'its instances are unknown, because the token lacks node:read',
@@ -45,7 +44,7 @@ export async function agentsStatus(
   selection: Selection,
 ): Promise<AgentsResult> {
   // An agent that has moved to another server has a report on both.
-  const all = [...facts.responses.values()].flatMap(response => response?.reports ?? [])
+  const all = [...facts.responses.values()].flatMap(response => response.reports)
   const latest = new Map(all.sort((a, b) => b.age - a.age).map(held => [held.id, held]))
   const listed = facts.catalog.members
     .all()
@@ -69,7 +68,7 @@ export async function agentsStatus(
     for (const { age, fields } of visible) problems.add(fields, name, age > facts.now ? undefined : facts.now - age)
     const reason = absence ?? (held && whyIncomplete(held, query, authorizer.allows('node', 'read', name)))
     if (reason !== undefined || held === undefined) {
-      const Code = reason ?? whyMissing(facts, member)
+      const Code = reason ?? whyMissing(member)
       unknown.add({ Code, Message: unknownTexts[Code] }, name, absentSince(facts, member))
       continue
     }
@@ -124,9 +123,9 @@ function whyUnusable({ info, state, absence }: MemberRecord, authorizer: AclAuth
   return absence?.reason ?? (authorizer.allows('agent', 'read', info.name) ? undefined : 'denied')
 }
 
-function whyMissing({ responses }: FleetFacts, { info }: MemberRecord): keyof typeof unknownTexts {
+function whyMissing({ info }: MemberRecord): keyof typeof unknownTexts {
   if (isBefore05(info.build)) return 'old-release'
-  return !info.server && [...responses.values()].includes(undefined) ? 'old-server' : 'no-report'
+  return 'no-report'
 }
 
 function visibleProblems({ age: reportAge, report }: HeldReport, authorizer: AclAuthorizer) {

@@ -6,8 +6,8 @@ import type { ServerReports } from './report-table.js'
 /** What the status is computed from. */
 export interface FleetFacts {
   readonly catalog: CatalogReads
-  /** The servers that have responded, by node ID. The value is undefined for one of an earlier release. */
-  readonly responses: ReadonlyMap<string, ServerReports | undefined>
+  /** The servers that have responded, by node ID. */
+  readonly responses: ReadonlyMap<string, ServerReports>
   /** The voters of Raft; undefined if the servers do not run it, so that one of them is enough. */
   readonly voters: readonly { readonly id: string; readonly node: string }[] | undefined
   /** Whether the catalog should be at least as new as the reports, and no leader has confirmed that. */

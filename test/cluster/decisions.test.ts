@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { decide, decideRemotely, DecisionVerifier, nodeAgent, type NodeAgentDeps } from '../../src/cluster/index.js'
+import { decide, DecisionVerifier, nodeAgent, type NodeAgentDeps } from '../../src/cluster/index.js'
 import { lanMember } from '../../src/cluster/member-entries.js'
 import { readHeartbeat } from '../../src/cluster/membership/membership-messages.js'
 import { proofOfLife } from '../../src/cluster/membership/probes/probe-messages.js'
@@ -86,16 +86,13 @@ void t.test('nothing but a server can make a decision, and only on the challenge
 })
 
 /** Returns the headers for a member whose tags claim that it is a server, and which responds as given. */
-function credentials(
-  respond: () => Promise<unknown>,
-  { isServer = false, aclsEnabled = true, secret = 'secret' } = {},
-) {
+function credentials(respond: () => Promise<unknown>, { isServer = false, secret = 'secret' } = {}) {
   const info = agentInfo('c1', '1')
   const membership = {
     members: () => [lanMember(info, { role: 'consul' }, 'alive')],
     servers: () => (isServer ? [info] : []),
   }
-  const deps = { membership, agentRpc: { call: respond }, aclsEnabled, decide: async () => 'sealed' }
+  const deps = { membership, agentRpc: { call: respond }, decide: async () => 'sealed' }
   return (
     nodeAgent(deps as unknown as NodeAgentDeps, 'C1')?.credentials(secret, request, 'web')
     ?? Promise.reject(new Error())
@@ -112,12 +109,9 @@ void t.test('a server gets the token, and a client agent a decision or nothing',
   t.equal(await credentials(() => Promise.reject(unreachable('c1', false, new Error()))), undefined)
 })
 
-void t.test('an agent of an earlier release gets no token, and the error names the remedy', async t => {
-  await t.rejects(credentials(unknownMethod), { message: /node "c1" is too old.*upgrade that agent.*directly/ })
+void t.test('a request with a token is not sent to an agent that is still starting', async t => {
+  await t.rejects(credentials(unknownMethod), { code: 'CLUSTER_UNVERIFIED' })
   t.strictSame(await credentials(unknownMethod, { secret: '' }), [], 'without a token')
-  t.strictSame(await credentials(unknownMethod, { aclsEnabled: false }), [], 'without ACLs')
-  const remote = decideRemotely({ call: unknownMethod })('secret', { ...request, nodeId: '', challenge: '' })
-  await t.rejects(remote, { message: /too old.*upgrade the servers/ })
 })
 
 void t.test('a client agent cannot list itself as a server', async t => {

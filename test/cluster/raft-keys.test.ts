@@ -39,8 +39,8 @@ t.test(
     await clock.advance(200_000)
     t.strictSame(other, ['KEYRING_RAFT'])
     respond = () => {
-      throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'it has no etcd')
+      throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'it is starting')
     }
-    t.strictSame(await wait(), ['without'])
+    t.strictSame(await wait(), [])
   },
 )

@@ -127,7 +127,6 @@ t.test('the state is ok only if every agent has reported, and nothing needs acti
     ['ok', 'maintenance', ({ instance }) => instance('x', 'a', 'critical', '_service_maintenance:a')],
     ['unknown', 'an agent without a report', ({ join }) => join('c2')],
     ['unknown', 'a restarting agent', ({ catalog }) => catalog.execute(memberRestarting(idOf('c1'), absence))],
-    ['unknown', 'a server of an earlier release', ({ responses }) => responses.set(idOf('s2'), undefined)],
     [
       'failing',
       'a later report on another server',

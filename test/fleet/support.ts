@@ -24,7 +24,7 @@ export async function newFleet(t: Test) {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store, clock })
   t.teardown(() => store.close())
-  const responses = new Map<string, ServerReports | undefined>()
+  const responses = new Map<string, ServerReports>()
   const join = (name: string, build = '0.5.0') => {
     const addresses = { address: '10.0.0.1', wanAddress: '', ports: { raft: 0, lan: 1, wan: 0 } }
     const info = { id: idOf(name), name, datacenter: 'dc1', ...addresses, build, server: /^s\d/.test(name) }

@@ -272,7 +272,7 @@ const copy = (value: unknown): unknown =>
   value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown)
 
 const unknownMethod = (method: string): MusterError =>
-  new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 404 })
+  new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 503 })
 
 /** Returns an error as the caller receives it. Any error but a MusterError retains only its message. */
 function overTheWire(error: unknown): MusterError {

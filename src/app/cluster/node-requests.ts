@@ -19,7 +19,7 @@ export function openNodeRequests(
 ): { readonly owner: (node: string) => NodeAgent | undefined; readonly decisions: DecisionVerifier } {
   const aclsEnabled = settings.acl.enabled
   return {
-    owner: node => nodeAgent({ client: rpc.client, agentRpc: rpc.agentRpc, membership, aclsEnabled, decide }, node),
+    owner: node => nodeAgent({ client: rpc.client, agentRpc: rpc.agentRpc, membership, decide }, node),
     decisions: new DecisionVerifier(rpc.server, { nodeId, probeKey, aclsEnabled, servicesOf, clock }),
   }
 }

@@ -3,6 +3,7 @@ import type { Catalog, MemberRecord } from '../../catalog/index.js'
 import { ChangeCopier, isChangeEntry, maxChunkBytes, maxUnwrittenEntries } from '../../changes/index.js'
 import type { ChangeFiles, ChangeLog, InventoryResponse, LogFile, PeerServer } from '../../changes/index.js'
 import { MessageReader } from '../../cluster/rpc/index.js'
+import { errorCode } from '../../lib/errors.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
 
@@ -33,9 +34,13 @@ export function openCopier(deps: RoleDeps, catalog: Catalog, files: ChangeFiles,
 const peerServer = (calls: ServerCalls, { info, state }: MemberRecord): PeerServer => ({
   id: info.id,
   state,
-  inventory: () => calls.call(info, methods.inventory).then(message => message && readInventory(message)),
-  readBytes: async (file, from) =>
-    (await calls.call(info, methods.read, { file, from }))?.bytes('bytes', maxChunkBytes) ?? Buffer.alloc(0),
+  inventory: () =>
+    calls.call(info, methods.inventory).then(readInventory, (error: unknown) => {
+      // A server without a change log lacks the method.
+      if (errorCode(error) !== 'CLUSTER_UNKNOWN_METHOD') throw error
+      return undefined
+    }),
+  readBytes: async (file, from) => (await calls.call(info, methods.read, { file, from })).bytes('bytes', maxChunkBytes),
 })
 
 function readInventory(message: MessageReader): InventoryResponse {

@@ -1,7 +1,7 @@
 import type { AgentInfo, Catalog } from '../../catalog/index.js'
 import { lanAddress, serversOnly } from '../../cluster/index.js'
 import { MessageReader } from '../../cluster/rpc/index.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import type { RoleDeps } from './role.js'
 
 const defaultTimeoutMs = 3000
@@ -37,24 +37,14 @@ export class ServerCalls {
     })
   }
 
-  /** Resolves to undefined if the server lacks the method. Rejects if another server has taken its address. */
-  async call(
-    server: AgentInfo,
-    method: string,
-    body: object = {},
-    timeout = defaultTimeoutMs,
-  ): Promise<MessageReader | undefined> {
-    try {
-      const response = await this.#deps.rpc.client.call(
-        lanAddress(server),
-        method,
-        { to: server.id, ...body },
-        { timeout },
-      )
-      return new MessageReader(response, `the response to ${method}`)
-    } catch (error) {
-      if (errorCode(error) === 'CLUSTER_UNKNOWN_METHOD') return undefined
-      throw error
-    }
+  /** Rejects if another server has taken its address. */
+  async call(server: AgentInfo, method: string, body: object = {}, timeout = defaultTimeoutMs): Promise<MessageReader> {
+    const response = await this.#deps.rpc.client.call(
+      lanAddress(server),
+      method,
+      { to: server.id, ...body },
+      { timeout },
+    )
+    return new MessageReader(response, `the response to ${method}`)
   }
 }

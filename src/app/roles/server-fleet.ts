@@ -60,10 +60,10 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
   const hasFailedWrites = (): boolean => failedWritesIn(settings.dataDir).length > 0
   calls.handle(method, request => local(request.flag('withClients')), hasFailedWrites)
   const collect = async (withClients: boolean): Promise<Pick<FleetFacts, 'responses' | 'voters'>> => {
-    const responses = new Map<string, ServerReports | undefined>()
+    const responses = new Map<string, ServerReports>()
     const request = async ({ info, state }: MemberRecord): Promise<void> => {
       const message = await calls.call(info, method, { withClients }, state === 'failed' ? failedTimeoutMs : undefined)
-      responses.set(info.id, message && readServerReports(message))
+      responses.set(info.id, readServerReports(message))
     }
     const others = catalog.members.servers().filter(({ info, state }) => info.id !== nodeId && state !== 'left')
     await Promise.allSettled(others.map(request))

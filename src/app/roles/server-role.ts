@@ -239,7 +239,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       ofDatacenters: () => wan.coordinates(),
     },
     datacenters,
-    keyrings: keyringsOf(deps, membership, wan),
+    keyrings: keyringsOf(deps, backend, membership, wan),
     ...(permissions && { permissions }),
     ...(callers && { callers, tokenLookup: callers }),
     dns: {
@@ -314,6 +314,7 @@ const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissi
 /** Returns the cluster-wide keyring operator, if this agent has a keyring. */
 function keyringsOf(
   { settings, nodeId, rpc, identities, clock }: RoleDeps,
+  { formation }: ServerBackend,
   membership: ClusterMembership,
   wan: Wan,
 ): Keyrings | undefined {
@@ -326,6 +327,7 @@ function keyringsOf(
     agentRpc: rpc.agentRpc,
     keyring,
     verifyOutgoing,
+    hasRaft: formation !== undefined,
     clock,
     self: () => selfServer(settings, nodeId, rpc.server),
     members: () => membership.members(),

@@ -14,7 +14,7 @@ export interface InventoryResponse extends Inventory {
 export interface PeerServer {
   readonly id: string
   readonly state: MemberStatus
-  /** Resolves to undefined if it has no part in copying: it runs an earlier release, or has its change log disabled. */
+  /** Resolves to undefined if it has no part in copying: its change log is disabled, or not open yet. */
   inventory(): Promise<InventoryResponse | undefined>
   readBytes(file: LogFile, from: number): Promise<Buffer>
 }

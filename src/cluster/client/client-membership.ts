@@ -181,9 +181,6 @@ export class ClientMembership implements Membership, ReadinessSource {
       const reason = `the servers deny the heartbeats of this agent: ${failure.reason}`
       return { writable: false, serving: true, reachable: [self().id], reason, hint: failure.hint ?? joinHint }
     } catch (error) {
-      // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
-      if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)
-        return { writable: true }
       return {
         writable: false,
         serving: false,

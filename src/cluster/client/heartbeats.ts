@@ -307,13 +307,7 @@ export async function heartbeat(
  */
 export function isPermanentRejection(error: MusterError): boolean {
   const { status, code } = error
-  return (
-    status >= 400
-    && status < 500
-    && code !== 'CLUSTER_UNKNOWN_METHOD'
-    && !code.startsWith('ACL_')
-    && !isCloneError(error)
-  )
+  return status >= 400 && status < 500 && !code.startsWith('ACL_') && !isCloneError(error)
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */

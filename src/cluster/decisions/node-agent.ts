@@ -17,7 +17,7 @@ export interface NodeAgent {
    * Returns the headers that give a request the permissions of a token: the token for a server, and a decision for a
    * client agent. Resolves to undefined if the agent is unreachable.
    * @param id the service or check that the request names, or ''
-   * @throws MusterError ACL_NOT_FOUND; CLUSTER_TOO_OLD if the agent or the servers are from before decisions
+   * @throws MusterError ACL_NOT_FOUND
    */
   credentials(secret: string, request: DecidedRequest, id: string): Promise<readonly string[] | undefined>
 }
@@ -27,7 +27,6 @@ export interface NodeAgentDeps {
   /** With encryption, it connects only to a peer that authenticates as a server. */
   readonly client: RpcClient
   readonly agentRpc: RpcClient
-  readonly aclsEnabled: boolean
   /** Has a server make the decision. */
   readonly decide: (secret: string, request: DecisionRequest) => Promise<string>
 }
@@ -56,7 +55,7 @@ export function nodeAgent(deps: NodeAgentDeps, node: string): NodeAgent | undefi
 
 /** Resolves to '' if the agent has no ACLs, and to undefined if it is unreachable. */
 async function challengeOf(
-  { agentRpc, aclsEnabled }: NodeAgentDeps,
+  { agentRpc }: NodeAgentDeps,
   { name, address, port }: Member,
   id: string,
 ): Promise<string | undefined> {
@@ -65,14 +64,11 @@ async function challengeOf(
   } catch (error) {
     if (isUnreachable(error)) return undefined
     // That agent may be hostile, so it does not get to choose the status or the text of the error.
-    if (errorCode(error) !== 'CLUSTER_UNKNOWN_METHOD')
-      throw new MusterError('CLUSTER_UNVERIFIED', `the agent of node "${name}" did not accept the request`, {
-        status: 503,
-        hint: 'it may be starting; try again, or send the request directly to that agent',
-        cause: error,
-      })
-    if (!aclsEnabled) return ''
-    throw tooOld(`the agent of node "${name}"`, 'that agent')
+    throw new MusterError('CLUSTER_UNVERIFIED', `the agent of node "${name}" did not accept the request`, {
+      status: 503,
+      hint: 'it may be starting; try again, or send the request directly to that agent',
+      cause: error,
+    })
   }
 }
 
@@ -92,13 +88,6 @@ export const decideRemotely =
           hint: "a server must authorize a request for another node; send the request directly to that node's agent",
           cause: error,
         })
-      throw errorCode(error) === 'CLUSTER_UNKNOWN_METHOD' ? tooOld('the server of this agent', 'the servers') : error
+      throw error
     }
   }
-
-const tooOld = (subject: string, what: string): MusterError =>
-  new MusterError(
-    'CLUSTER_TOO_OLD',
-    `${subject} is too old for this request, since a token is not sent to a client agent: upgrade ${what} to muster 0.5.0, or address the node's agent directly with -http-addr`,
-    { status: 501 },
-  )

@@ -32,6 +32,8 @@ export interface KeyringsDeps {
   readonly keyring: Keyring
   /** Whether outgoing RPCs are encrypted. */
   readonly verifyOutgoing: boolean
+  /** Whether the servers run their own etcd, whose certificates are derived from the keys. */
+  readonly hasRaft: boolean
   readonly self: () => ServerInfo
   /** The agents in the datacenter, including this server. */
   readonly members: () => readonly Member[]
@@ -148,7 +150,7 @@ export class Keyrings {
     const { self, servers, members } = this.#deps
     const { datacenter } = self()
     try {
-      if (change?.change === 'remove')
+      if (change?.change === 'remove' && this.#deps.hasRaft)
         await waitUntilRaftDropsKey(change.id, { ...this.#deps, servers: () => this.#liveServers() })
     } catch (error) {
       return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(error) }] }

@@ -38,8 +38,8 @@ async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Prom
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
         response => readServerSecurity(response).current.signingKey,
-        // A server without etcd lacks this RPC and uses no key. After any other error, assume that the key is in use.
-        (error: unknown) => (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' ? '' : key),
+        // A server that does not respond, or is still starting, may use the key.
+        () => key,
       ),
     ),
   )

@@ -136,7 +136,8 @@ export function decodeError(status: number, text: string): MusterError {
     typeof code === 'string' ? code : 'CLUSTER_INTERNAL',
     typeof message === 'string' ? message : text.slice(0, 500),
     {
-      status,
+      // The peer may still be starting. Status 404 would look like a rejection, or like a missing object in the API.
+      status: code === 'CLUSTER_UNKNOWN_METHOD' ? 503 : status,
       ...(typeof hint === 'string' ? { hint } : {}),
     },
   )

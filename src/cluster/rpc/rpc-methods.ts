@@ -49,7 +49,10 @@ export class RpcMethods {
     try {
       const method = this.#methods.get(name)
       if (method === undefined || (port.name === 'wan' && method.requirements.wan !== true)) {
-        throw new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${name.slice(0, 100)}"`, { status: 404 })
+        throw new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${name.slice(0, 100)}"`, {
+          status: 404,
+          hint: 'that agent may still be starting; try again',
+        })
       }
       if (method.requirements.from !== 'anyone') port.requireCertificate(request.socket)
       this.calls++

@@ -430,3 +430,11 @@ void t.test('a client agent repeats auto-join when its known servers are stale o
   await reaches('s2')
   t.strictSame(c1.membership.problems(), [])
 })
+
+void t.test('a client agent is not ready while its server lacks the RPC that reports readiness', async t => {
+  const s1 = await startServer(t)
+  const c1 = await startClient(t, { known: [s1.self()] })
+  await c1.membership.start()
+  t.ok(c1.membership.connected)
+  t.hasStrict(await c1.membership.readiness(), { writable: false })
+})

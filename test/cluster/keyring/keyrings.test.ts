@@ -25,6 +25,7 @@ function openCluster(keys: readonly string[], verifyOutgoing = true) {
   const deps = {
     keyring,
     verifyOutgoing,
+    hasRaft: true,
     self: () => self,
     members: () => [self, client].map(info => ({ ...info, port: 8301, status: 'alive' })),
     servers: () => [self],

@@ -107,7 +107,7 @@ void t.test('an RPC error reaches the caller with its code, status, message and 
     code: 'CLUSTER_TOO_LARGE',
     status: 413,
   })
-  t.match(await failure(client.call(lan, 'test/other', {})), { code: 'CLUSTER_UNKNOWN_METHOD', status: 404 })
+  t.match(await failure(client.call(lan, 'test/other', {})), { code: 'CLUSTER_UNKNOWN_METHOD', status: 503 })
   t.match(
     await failure(client.call(wan, 'test/refuse', {})),
     { code: 'CLUSTER_UNKNOWN_METHOD' },

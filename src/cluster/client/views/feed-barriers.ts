@@ -1,6 +1,5 @@
 import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
-import { errorCode } from '../../../lib/errors.js'
 import { fixedTimings } from '../../timings.js'
 import type { WatchedStream } from './stream-watchdog.js'
 import { viewMethods } from './view-messages.js'
@@ -62,9 +61,8 @@ export class FeedBarriers {
     const confirmed = deferred<boolean>()
     this.#pending = confirmed
     const request = { stream: stream.id, datacenter, barrier: ++this.#lastId }
-    rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch((error: unknown) => {
-      // An older server lacks this RPC. Its open stream then counts as the confirmation.
-      confirmed.resolve(errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
+    rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch(() => {
+      confirmed.resolve(false)
     })
     const isConfirmed = await waitAtMost(clock, barrierTimeoutMs, confirmed.promise)
     this.#pending = undefined

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import type { CatalogReads, MemberRecord } from '../../../catalog/index.js'
 import { respondsToHandshake } from '../../../compat/keyless-probe.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import { MusterError } from '../../../lib/errors.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import type { StatusReport } from '../../../model/catalog/status-report.js'
 import { lanAddress } from '../../addresses.js'
@@ -77,7 +76,7 @@ export class Investigator {
 
   /**
    * Combines the evidence of all servers into one finding for each member, in the same order. Never rejects.
-   * @param recentMs how old a heartbeat may be to count. By default, and on older servers, as old as a liveness marker.
+   * @param recentMs how old a heartbeat may be to count. By default, as old as a liveness marker.
    */
   async investigate(members: readonly MemberRecord[], recentMs?: number): Promise<readonly Finding[]> {
     const { otherServers, hostResponds } = this.#deps
@@ -105,11 +104,8 @@ export class Investigator {
     const options = { timeout: fixedTimings.investigateMs }
     try {
       return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, request, options))
-    } catch (error) {
-      // A server of an older release lacks this RPC, but all client agents may be connected to it. Assume that it
-      // reaches some; otherwise dead agents would be found `inconclusive`.
-      const isOlder = error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD'
-      return { heartbeating: [], reached: [], closed: [], hasAgents: isOlder }
+    } catch {
+      return { heartbeating: [], reached: [], closed: [], hasAgents: false }
     }
   }
 

@@ -4,9 +4,10 @@ import { Investigator } from '../../../../src/cluster/membership/probes/investig
 import { probeMethods, proofOfLife } from '../../../../src/cluster/membership/probes/probe-messages.js'
 import { sealReport } from '../../../../src/cluster/membership/probes/sealed-report.js'
 import { unreachable } from '../../../../src/cluster/rpc/unreachable.js'
+import { MusterError } from '../../../../src/lib/errors.js'
 import { openCatalog } from '../../../catalog/samples.js'
 import { FakeClock } from '../../../support/fake-clock.js'
-import { agentInfo, uuid } from '../samples.js'
+import { agentInfo, serverInfo, uuid } from '../samples.js'
 
 const keyOf = (digit: string): string => `key of ${digit}`
 const reportOf = (digit: string) => ({ checks: [[`check of ${digit}`, '', 'critical'] as const] })
@@ -58,4 +59,21 @@ void t.test("a proof with another member's key does not count for a suspect", as
   const { findings, reports } = await investigate(t, ['1', '1', 'f'])
   t.strictSame(findings, ['reached', 'dead', 'dead'])
   t.strictSame([...reports.keys()], [uuid('1')])
+})
+
+void t.test('a server that is still starting is no evidence that the network of the servers works', async t => {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(memberAlive({ info: agentInfo('c1', '1'), tags: {}, probeKey: keyOf('1') }))
+  const investigator = new Investigator({
+    catalog,
+    agents: { receivesHeartbeats: () => false, lastHeartbeatAt: () => undefined, lastHeartbeats: () => [] },
+    overload: { wasOverloadedWithin: () => false },
+    otherServers: () => [serverInfo('s2', 'b')],
+    client: { call: () => Promise.reject(new MusterError('CLUSTER_UNKNOWN_METHOD', 'it is starting')) },
+    agentRpc: { call: address => Promise.reject(unreachable(address, false, new Error('no route'))) },
+    hostResponds: () => Promise.resolve(false),
+    onStatusReport: () => undefined,
+    clock: new FakeClock(),
+  })
+  t.strictSame(await investigator.investigate(catalog.members.all()), ['inconclusive'])
 })
