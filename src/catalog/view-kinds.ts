@@ -13,8 +13,5 @@ export type ViewKind = (typeof viewKinds)[number]
 export const exactKinds = ['instances', 'checks', 'node-entries', 'nodes', 'names'] as const
 export type ExactKind = (typeof exactKinds)[number]
 
-/**
- * As the name of a `names` view, makes its index change with every instance. A server before 0.8.0 ignores the name,
- * whereas it would reject a new kind.
- */
+/** As the name of a `names` view, makes its index change with every instance. */
 export const everyInstance = 'every-instance'

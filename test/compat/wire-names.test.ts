@@ -101,8 +101,8 @@ roundTrip(
   "a client agent's catalog subscription",
   views.encodeViewStreamRequest,
   views.readViewStreamRequest,
-  { stream: 's', add: [view], remove: [view], rateLimit: limit, datacenter: 'dc2', withStatus: true },
-  { stream: 's', add: [wireView], remove: [wireView], pace: limit, datacenter: 'dc2', withStatus: true },
+  { stream: 's', add: [view], remove: [view], rateLimit: limit, datacenter: 'dc2' },
+  { stream: 's', add: [wireView], remove: [wireView], pace: limit, datacenter: 'dc2' },
 )
 
 void t.test('the catalog updates streamed to client agents have the field names of earlier releases', t => {

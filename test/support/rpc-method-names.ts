@@ -6,7 +6,6 @@ export function rpcMethodNames(): readonly string[] {
   const files = ['src/cluster', 'src/store', 'src/app/roles'].flatMap(area =>
     fs.readdirSync(area, { recursive: true }).map(name => path.join(area, String(name))),
   )
-  files.push('src/compat/server-times.ts')
   const texts = files.filter(file => file.endsWith('.ts')).map(file => fs.readFileSync(file, 'utf8'))
   const names = texts.flatMap(text => [...text.matchAll(/'([a-z]+\/[a-z-]+)'/g)].map(([, name = '']) => name))
   return [...new Set(names)].filter(name => !name.startsWith('application/')).sort()

@@ -84,7 +84,7 @@ class OrderedWrite {
       checks: put.checks.filter(({ serviceId }) => isWaiting(serviceId) === waits),
     })
     const unknown = remove.checks.filter(id => published.get(id) === undefined)
-    await this.#put(select(false), { services: [...remove.services, ...this.#withdrawn], checks: unknown }, withNode)
+    await this.#send(select(false), { services: [...remove.services, ...this.#withdrawn], checks: unknown }, withNode)
     if (this.#moves.length > 0) await this.#move(select(true))
     const retained = await this.#removeChecks(remove.checks)
     return { denied: [...this.#denied.values()], retained }
@@ -123,28 +123,8 @@ class OrderedWrite {
       const cause = this.#denied.get(`service ${check.serviceId}`)
       if (cause !== undefined && !mayWrite(check)) this.#deny({ ...cause, kind: 'check', id: check.id })
     }
-    await this.#put({
-      services: services.filter(({ id }) => !this.#isDenied('service', id)),
-      checks: checks.filter(mayWrite),
-    })
-  }
-
-  /**
-   * Servers up to 0.5.0 accept a warning even if they deny the service in the same request. A check that improves from
-   * critical to warning therefore stays critical until its service is accepted.
-   */
-  async #put({ services, checks }: SyncRequest['put'], remove = nothing, withNode = false): Promise<void> {
-    const written = new Set(services.map(({ id }) => id))
-    const improves = ({ id, serviceId, status }: CheckData): boolean =>
-      status === 'warning' && written.has(serviceId) && this.#context.published.get(id)?.status === 'critical'
-    const improving = checks.filter(improves)
-    const cautious = checks.map(check => (improves(check) ? { ...check, status: 'critical' } : check))
-    await this.#send({ services, checks: cautious }, remove, withNode)
-    for (const { id, serviceId } of improving) {
-      const cause = this.#denied.get(`service ${serviceId}`)
-      if (cause !== undefined) this.#deny({ ...cause, kind: 'check', id })
-    }
-    await this.#send({ services: [], checks: improving.filter(({ id }) => !this.#isDenied('check', id)) }, nothing)
+    const permitted = services.filter(({ id }) => !this.#isDenied('service', id))
+    await this.#send({ services: permitted, checks: checks.filter(mayWrite) }, nothing)
   }
 
   /** Removes the checks of the services whose other changes were all accepted. Returns the IDs of the other checks. */

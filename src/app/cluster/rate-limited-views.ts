@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isNeverCurrent, openViews, type Views, type ViewsOptions } from '../../cluster/index.js'
-import { withWholeViews } from '../../compat/whole-views-client.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { Settings } from '../../config/index.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
@@ -39,7 +38,7 @@ export class RateLimitedViews {
       this.#cache.entryFetchRate > 0
         ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
         : undefined
-    const views = openViews({ ...options, rpc: withWholeViews(options.rpc), rateLimit, token: () => this.#tokens.dns })
+    const views = openViews({ ...options, rateLimit, token: () => this.#tokens.dns })
     this.#byDatacenter.set(datacenter, views)
     return views
   }

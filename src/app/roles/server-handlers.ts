@@ -18,7 +18,6 @@ import {
   type Wan,
 } from '../../cluster/index.js'
 import { registerCertificateHandler } from '../../cluster/rpc/index.js'
-import { registerServerTimes } from '../../compat/server-times.js'
 import { queryResultFilter } from '../../dns/index.js'
 import { recordSyncDenial } from '../acl/acl-denials.js'
 import { failoverTokens } from '../acl/failover-tokens.js'
@@ -61,7 +60,6 @@ export function registerHandlers(
   server.handle(memberMethods.readiness, { ...openToAgents, rejectDuringFailover: true }, () =>
     readiness.readiness().then(encodeServerReadiness),
   )
-  registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
   const { members, callerOf } = hubOptionsOf(catalog, permissions)

@@ -69,26 +69,15 @@ export const { encode: encodeRole, decode: decodeRole } = entryCodec(roleFields)
 export const { encode: encodeToken, decode: decodeToken } = entryCodec(tokenFields)
 export const { encode: encodeAuthMethod, decode: decodeAuthMethod } = entryCodec(authMethodFields)
 
-/**
- * Earlier releases read an unknown bind type as `service`, which would grant the wrong permissions. A rule that binds a
- * policy is therefore stored under `binding`, and they see one that binds a role which does not exist.
- */
 export const encodeBindingRule = (data: BindingRuleData): Uint8Array => {
   const { id, authMethod, selector, bindType, bindName, bindVars, description } = data
-  const binding = { bindType, bindName, bindVars }
-  const isPolicy = bindType === 'policy' || bindType === 'templated-policy'
-  return bytes({
-    id,
-    authMethod,
-    selector,
-    ...(isPolicy ? { bindType: 'role', bindName: id, binding } : binding),
-    description,
-  })
+  return bytes({ id, authMethod, selector, bindType, bindName, bindVars, description })
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
 export function decodeBindingRule(entry: StoreEntry): BindingRule {
   const fields = parse(entry)
+  // Releases up to 0.8.0 stored a rule that binds a policy under `binding`.
   const { bindType, bindName, bindVars } = isObject(fields.binding) ? fields.binding : fields
   return {
     id: text(fields.id),

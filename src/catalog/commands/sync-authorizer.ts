@@ -12,11 +12,11 @@ export interface DeniedSyncEntry {
   readonly id: string
   /** Describes the token, the missing permission and a rule that would grant it. Never contains a secret. */
   readonly reason: string
-  /** The accessor of the token; '' for the anonymous token. Servers before 0.2.0 send none. */
+  /** The accessor of the token; '' for the anonymous token. */
   readonly accessor?: string
-  /** The missing permission, such as `service:write on "web"`. Servers before 0.2.0 send none. */
+  /** The missing permission, such as `service:write on "web"`. */
   readonly permission?: string
-  /** The services to which its join token has limited the machine, if that is why. Servers before 0.5.0 send none. */
+  /** The services to which its join token has limited the machine, if that is why. */
   readonly joinLimit?: readonly string[]
   /** The error itself. It stays on the server. */
   readonly denied?: AccessDenied

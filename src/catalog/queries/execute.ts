@@ -124,7 +124,7 @@ function unhealthyInstances(catalog: CatalogReads, query: ServiceQuery): readonl
     .filter(({ checks }) => !checks.every(check => isGood(check, query.onlyPassing)))
 }
 
-/** Returns the instances that `serve_critical: true` selects, which agents up to 0.6.0 serve as they receive them. */
+/** Returns the instances that `serve_critical: true` selects. */
 function lastResort(unhealthy: readonly Instance[]): readonly Instance[] {
   const candidates = unhealthy.map(instance => ({ instance, health: unhealthyState(instance.checks), priority: 0 }))
   return served(candidates, true).map(({ instance }) => instance)

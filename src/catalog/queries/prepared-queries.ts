@@ -13,7 +13,7 @@ export interface QueryClient {
   readonly subnet: string | undefined
   /** Whether the answering agent has `dns_config.serve_critical` for any service. */
   readonly withCritical?: boolean
-  /** Whether one of its values is a percentage. Servers up to 0.6.0 ignore this. */
+  /** Whether one of its values is a percentage. */
   readonly withAllCritical?: boolean
 }
 
@@ -28,9 +28,9 @@ export interface ResolvedQuery {
   readonly datacenter?: string
   /** Set if there are no instances, but the name is the parent of a query's dotted name. */
   readonly isParent?: boolean
-  /** The unhealthy instances that the client has requested. Older servers omit them. */
+  /** The unhealthy instances that the client has requested. */
   readonly critical?: readonly Instance[]
-  /** Set if there are no instances, but a datacenter of the failover did not run the query. Older servers omit it. */
+  /** Set if there are no instances, but a datacenter of the failover did not run the query. */
   readonly isIncomplete?: boolean
 }
 

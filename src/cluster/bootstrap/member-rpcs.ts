@@ -112,7 +112,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     if (rejection !== undefined && errorCode(rejection) === 'ACL_DENIED') throw rejection
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
       checkJoinPermission(await caller.authorize(), server, catalog)
-    await checkJoinerVersion(context, server, request.text('peerUrl'), request.optionalText('etcd'))
+    await checkJoinerVersion(context, server, request.text('peerUrl'), request.text('etcd'))
     const original = await runningOriginal(context, server.id, request.text('peerUrl'), catalog)
     if (original !== undefined) throw cloneError(server, original)
     if (rejection !== undefined) throw rejection
@@ -152,6 +152,7 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, portChe
   group.handle(methods.members, openToServers, async () => {
     assertClusterHasLeader(context)
     const members = await context.admin.members(true)
+    // Needed for a rolling upgrade from 0.8.0, which ignores a list without `linearizable`.
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
   group.handle(methods.remove, serversOnly, async body => {

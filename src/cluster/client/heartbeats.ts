@@ -1,10 +1,9 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { jittered } from '../../lib/async/jittered.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { heartbeatJitter, shortestTimings } from '../timings.js'
+import { shortestTimings } from '../timings.js'
 import { isCloneError, isIdConflict } from '../clone-error.js'
 import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
@@ -203,15 +202,14 @@ export class HeartbeatSender {
   }
 
   #onAccepted(response: HeartbeatResponse): void {
-    const { pool, onResponse, clock, random } = this.#options
+    const { pool, onResponse, clock } = this.#options
     const reconnected = !this.connected
     this.#contact = { kind: 'connected' }
     this.#lastResponse = { at: clock.now(), membersRevision: response.membersRevision }
     this.#failureLog.reset()
     pool.replace(response.servers, response.ttl)
     if (!this.#isStopped) onResponse(response, reconnected)
-    // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
-    this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
+    this.#schedule(Math.max(100, response.dueIn))
   }
 
   #onReported(revisions: readonly object[], intervalMs: number): void {
@@ -316,11 +314,11 @@ function readHeartbeatResponse(body: unknown): HeartbeatResponse {
   return {
     ttl: response.number('ttl'),
     every: response.number('every'),
-    ...(response.has('dueIn') && { dueIn: response.number('dueIn') }),
+    dueIn: response.number('dueIn'),
     servers: response.list('servers', 64, readServer),
     datacenters: response.list('datacenters', 1024, String),
     membersRevision: response.number('membersRevision'),
-    ...(response.has('memberCounts') && { memberCounts: readCounts(response.object('memberCounts')) }),
+    memberCounts: readCounts(response.object('memberCounts')),
     leader: response.optionalText('leader') ?? '',
     peers: response.list('peers', 64, String),
   }

@@ -105,7 +105,7 @@ export class MemberListCache implements CachedMembers {
   }
 
   #isLarge(): boolean {
-    const members = this.#latest?.memberCounts?.members ?? 0
+    const members = this.#latest?.memberCounts.members ?? 0
     return members > (this.#sampledAt === undefined ? followedSize.max : followedSize.resume)
   }
 

@@ -62,7 +62,7 @@ export class ServerPool {
     return this.#servers
   }
 
-  /** The cluster ID of the server that last accepted a heartbeat. Undefined if that server runs an earlier release. */
+  /** The cluster ID of the server that last accepted a heartbeat. Undefined if that server has none. */
   get clusterId(): string | undefined {
     return this.#clusterId
   }

@@ -51,7 +51,7 @@ export function readChanges(body: unknown): SyncRequest {
   }
 }
 
-/** The causes of a sync's entries, by kind and ID. Servers before 0.4.0 ignore them. */
+/** The causes of a sync's entries, by kind and ID. */
 export function encodeCauses({ put, remove }: SyncRequest, causeOf: EntryCauses): object {
   const encode = (kind: 'service' | 'check', written: readonly { id: string }[], removed: readonly string[]) =>
     Object.fromEntries([...written.map(({ id }) => id), ...removed].map(id => [id, causeOf(kind, id)]))

@@ -40,7 +40,6 @@ export function registerUnknownTokensHandler(server: RpcServer, areUnknown: AreT
   })
 }
 
-/** Also rejects if the server runs 0.7.0 or earlier. */
 export const lookUpAtServer =
   (pool: Pick<ServerPool, 'call'>): AreTokensUnknown =>
   async secrets => {

@@ -13,7 +13,7 @@ export interface VoterHash extends EtcdHash {
   readonly voter: Voter
 }
 
-/** The hashes of one revision. A voter has none if it is down, or runs a release before 0.8.0. */
+/** The hashes of one revision. A voter has none if it is down. */
 export interface HashRound {
   readonly voters: readonly Voter[]
   readonly hashes: readonly VoterHash[]

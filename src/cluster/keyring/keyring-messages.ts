@@ -40,7 +40,7 @@ export type AgentKeyringResponse = { readonly name: string; readonly server: boo
 export interface DatacenterKeyringResponse {
   readonly datacenter: string
   readonly agents: readonly AgentKeyringResponse[]
-  /** The names of the members that have failed or left. Servers up to 0.6.0 do not send them. */
+  /** The names of the members that have failed or left. */
   readonly offline?: readonly string[]
 }
 

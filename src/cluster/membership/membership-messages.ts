@@ -1,10 +1,9 @@
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { isPrintable, printable } from '../../lib/text/printable.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { readAgent } from '../server-messages.js'
 import { invalidMessage, MessageReader } from '../rpc/index.js'
-import type { AgentInfo, RestartPlan } from '../types.js'
+import type { RestartPlan } from '../types.js'
 import { maxSelectedMembers, type Heartbeat, type MemberListRequest } from './types.js'
 
 /*
@@ -66,15 +65,6 @@ export function readId(body: unknown): string {
   const id = new MessageReader(body, 'a message about a member').text('id')
   if (!isUuid(id)) throw invalidMessage(`${JSON.stringify(id)} is not a valid ID`)
   return id
-}
-
-/**
- * Parses the sender of a leave or a restart announcement, which older agents omit.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readSender(body: unknown): AgentInfo | undefined {
-  const { info } = fieldsOf(body)
-  return info === undefined ? undefined : readAgent(info)
 }
 
 /**

@@ -120,13 +120,10 @@ async function reconcileMember(
       if (catalog.livenessMarkers.get(info.id) === undefined && !countsAsAlive(info.id)) return
       const service = consulService(info)
       // Skip a member that is leaving or restarting: a marker can outlast a short restart, so it does not prove that
-      // the agent is back. If the marker still exists one `interval` after the restart was due to end, the agent is
-      // back. `absence` is then still set only because the agent sends its heartbeats to a server of an older release,
-      // which does not clear it.
+      // the agent is back.
       const command: CatalogCommand<boolean> = current => {
         const record = current.members.get(info.id)
-        const { absence } = record ?? {}
-        const isRestarting = absence?.reason === 'restarting' && current.members.absenceLeftMs(info.id) > -interval
+        const isRestarting = record?.absence?.reason === 'restarting'
         if (record?.state !== 'alive' || isRestarting) return { when: [], then: [], result: false }
         return memberAlive({ ...record, countsAsAlive, now: clock.now(), ...(service && { service }) })(current)
       }

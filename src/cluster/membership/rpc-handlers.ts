@@ -5,19 +5,12 @@ import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { serversOnly, requiresNodeWrite, openToAgents } from '../rpc-requirements.js'
-import { encodeHelloResponse, methods, maxServers, readHello } from '../server-messages.js'
+import { encodeHelloResponse, methods, maxServers, readAgent, readHello } from '../server-messages.js'
 import { timings } from '../timings.js'
 import type { Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import type { MemberLists } from './member-lists.js'
-import {
-  readForceLeave,
-  readHeartbeat,
-  readId,
-  readMemberListRequest,
-  readRestart,
-  readSender,
-} from './membership-messages.js'
+import { readForceLeave, readHeartbeat, readId, readMemberListRequest, readRestart } from './membership-messages.js'
 import { notLeaderError } from './session-renewals.js'
 import { memberMethods, type HeartbeatResponse, type MemberListResponse, type MembershipOptions } from './types.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -99,9 +92,8 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     if (nodeOf(id) === '') await catalog.barrier()
     checkPermission(await authorize(), 'node', 'write', nodeOf(id))
     const member = catalog.members.get(id)
-    const sender = readSender(body)
-    if (member !== undefined && sender !== undefined && !isSameAgent(member.info, sender))
-      throw nodeIdInUse(member.info)
+    const sender = readAgent(fieldsOf(body).info)
+    if (member !== undefined && !isSameAgent(member.info, sender)) throw nodeIdInUse(member.info)
     return id
   }
   server.handle(memberMethods.leave, memberAccess, async (body, caller) => {

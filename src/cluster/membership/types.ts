@@ -77,7 +77,10 @@ export interface MembershipOptions {
 export interface Heartbeat {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
-  /** The secret with which the agent authenticates its responses to liveness probes. Older agents send none. */
+  /**
+   * The secret with which the agent authenticates its responses to liveness probes. A single server that joins as a
+   * client agent sends none until it has restarted.
+   */
   readonly probeKey?: string | undefined
   readonly bootId?: string | undefined
   /** Whether the agent's machine no longer has its address, so that the node must fail. */
@@ -96,8 +99,8 @@ export interface HeartbeatResponse {
   readonly ttl: number
   /** The average heartbeat interval. */
   readonly every: number
-  /** Time until the next heartbeat. If a server omits it, the agent chooses. */
-  readonly dueIn?: number
+  /** Time until the next heartbeat. */
+  readonly dueIn: number
   readonly servers: readonly ServerInfo[]
   /** The leader's `address:port` (server port), or '' if there is none or it is not reported. */
   readonly leader: string
@@ -106,11 +109,10 @@ export interface HeartbeatResponse {
   readonly datacenters: readonly string[]
   /** The revision of the last change to any member. */
   readonly membersRevision: number
-  /** Older servers omit it, and always send the whole list. */
-  readonly memberCounts?: MemberCounts | undefined
+  readonly memberCounts: MemberCounts
 }
 
-/** Without any of these fields, and from an older server, the response is the whole list. */
+/** Without any of these fields, the response is the whole list. */
 export interface MemberListRequest {
   /** Requests the changes after this revision. */
   readonly since?: number | undefined

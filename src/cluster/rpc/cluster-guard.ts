@@ -16,8 +16,8 @@ const remedies = {
 
 /**
  * Prevents an agent from talking to another cluster at an address that it remembers. Its requests carry its cluster ID,
- * or that of a pinned address, and an agent with another ID rejects them unprocessed. An agent of an earlier release
- * has no ID, and counts as part of any cluster.
+ * or that of a pinned address, and an agent with another ID rejects them unprocessed. An agent that has not joined
+ * yet has no ID, and counts as part of any cluster.
  */
 export class ClusterGuard {
   readonly #clock: Clock

@@ -121,7 +121,7 @@ function handshakeError(cause: Error): Error {
   if (code.endsWith('NO_APPLICATION_PROTOCOL'))
     return new MusterError('ENROLL_UNSUPPORTED', 'it does not support join tokens', {
       cause,
-      hint: 'upgrade all servers to muster 0.4.0 or later, and specify their cluster port (8301)',
+      hint: 'specify the cluster port (8301) of a server',
     })
   // A server without encryption closes the connection.
   if (!code.startsWith('ERR_SSL_') && code !== 'ECONNRESET') return cause

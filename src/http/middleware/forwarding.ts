@@ -189,7 +189,7 @@ export function forwardedTarget(
   home?: string,
 ): string {
   let target = url
-  // Agents up to 0.5.0 read only `dc`.
+  // The next agent gets only `dc`, so it cannot choose another datacenter than this agent has.
   if (query.has('datacenter') || (home !== undefined && query.has('dc')))
     target = withParameter(withoutParameters(target, ['datacenter', 'dc']), 'dc', home ?? requestedDatacenter(query))
   if (query.first('near') === '_agent') target = withParameter(withoutParameters(target, ['near']), 'near', nodeName)

@@ -211,7 +211,6 @@ export class Endpoints {
     if (operation === undefined) return text(`method ${method} not allowed`, 405, allowHeader(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
     if (clusterPort === undefined) rejectTenancy(path, query, exchange.header)
-    // Also for forwarded requests, which an older agent has not checked.
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }
     const remote = destination(routing, this.#deps.forwarding, settings)

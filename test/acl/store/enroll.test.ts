@@ -300,14 +300,14 @@ void t.test('a machine cannot enroll with the name of a node that was registered
   t.equal(await tryEnroll(catalog, newMachine('db'), await addJoinToken(catalog)), 'ENROLL_NAME_IN_USE')
 })
 
-void t.test('the node ID of a member without a probe key proves nothing while that member runs', async t => {
+void t.test('the node ID of a member without a probe key proves nothing', async t => {
   const { catalog } = await openCatalog(t)
   const machine = newMachine('old')
   const token = await addJoinToken(catalog)
   await run(catalog, memberAlive({ info: agentInfo('old', '1', { id: machine.nodeId }), tags: {} }))
   t.equal(await tryEnroll(catalog, machine, token), 'ENROLL_NAME_IN_USE')
   await run(catalog, memberLeft(machine.nodeId, hours(1)))
-  t.equal(await tryEnroll(catalog, machine, token), 'new')
+  t.equal(await tryEnroll(catalog, machine, token), 'ENROLL_NAME_IN_USE')
 })
 
 void t.test('an enrollment loses a race for the last use, for the name, or against a revocation', async t => {

@@ -24,7 +24,8 @@ function join({ datacenter = 'dc1', isServer = false, isKnown = false, isRemoved
   }
   registerServerHandlers(group as never, deps as never)
   const caller = { isServer: () => isServer, authorize: () => callerAllowed(...(mayWriteAcls ? ['acl:write'] : [])) }
-  const request = { server: serverInfo('s2', '2', { datacenter }), token: 'attempt', peerUrl: 'http://10.0.0.2:8300' }
+  const server = serverInfo('s2', '2', { datacenter })
+  const request = { server, token: 'attempt', peerUrl: 'http://10.0.0.2:8300', etcd: '3.5.0' }
   return Promise.resolve(handlers.get(methods.joinRaft)?.(request, caller as never)).catch(errorMessage)
 }
 

@@ -38,7 +38,14 @@ function sending() {
       options.signal.throwIfAborted()
       if (error !== undefined) throw error
       const lists = { servers: [], datacenters: [], peers: [] }
-      return { ttl: 30_000, every: 10_000, membersRevision, ...lists, ...(dueIn !== undefined && { dueIn }) }
+      return {
+        ttl: 30_000,
+        every: 10_000,
+        membersRevision,
+        ...lists,
+        dueIn,
+        memberCounts: { members: 1, failed: 0, left: 0 },
+      }
     },
   }
   const sender = new HeartbeatSender({
@@ -55,13 +62,13 @@ function sending() {
   return { sender, clock, log, server, pool, sent, calls, advanceTo, times }
 }
 
-void t.test('the server sets the time of the next heartbeat, or else its average interval', async t => {
+void t.test('the server sets the time of the next heartbeat', async t => {
   const { sender, server, sent, calls, advanceTo, times } = sending()
   void sender.start()
   t.strictSame([sender.connected, sender.failure, sender.lastResponseAt], [false, undefined, undefined])
   await advanceTo(1000)
   t.strictSame([sender.connected, sender.lastResponseAt], [true, 1_000_000_100])
-  delete server.dueIn
+  server.dueIn = 9500
   await advanceTo(11_000)
   server.dueIn = 0
   await advanceTo(19_950)

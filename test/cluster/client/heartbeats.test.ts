@@ -15,7 +15,16 @@ t.test('a changed report is sent early, but neither in a flood nor during a retr
       sent.push(newRevisions)
       await pause(clock, 100)
       if (isDown) throw new Error('down')
-      return { ttl: 30_000, every: 10_000, dueIn: 10_000, servers: [], datacenters: [], membersRevision: 1, peers: [] }
+      return {
+        ttl: 30_000,
+        every: 10_000,
+        dueIn: 10_000,
+        servers: [],
+        datacenters: [],
+        membersRevision: 1,
+        peers: [],
+        memberCounts: { members: 1, failed: 0, left: 0 },
+      }
     },
   }
   const ignore = () => undefined

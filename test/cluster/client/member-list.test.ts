@@ -8,17 +8,17 @@ import { agentInfo, heartbeatOf, serverInfo, startServer } from '../membership/s
 const infoOf = (number: number, name = `c${number}`) =>
   agentInfo(name, String(1000 + number), { address: `10.0.${number >> 8}.${number & 255}` })
 
-/** A server with this many client agents, and the first one's cache. `isOlder` omits what older servers lack. */
+/** A server with this many client agents, and the first one's cache. */
 async function datacenter(t: Test, clients: number) {
   const server = await startServer(t, serverInfo('s1', 'a'), { random: seeded(1) })
   const { calls, clock } = server
   const join = (number: number, name?: string) => calls.call('member/heartbeat', heartbeatOf(infoOf(number, name)))
   await Promise.all(Array.from({ length: clients }, (_, number) => join(number)))
-  const state = { bytes: 0, isOlder: false, isDown: false }
+  const state = { bytes: 0, isDown: false }
   const pending: Promise<unknown>[] = []
   const call = async (method: string, body: unknown): Promise<unknown> => {
     if (state.isDown) throw new Error('no server')
-    const text = JSON.stringify(await calls.call(method, state.isOlder ? {} : JSON.parse(JSON.stringify(body))))
+    const text = JSON.stringify(await calls.call(method, JSON.parse(JSON.stringify(body))))
     state.bytes += text.length
     return JSON.parse(text)
   }
@@ -32,7 +32,7 @@ async function datacenter(t: Test, clients: number) {
   const heartbeat = async (): Promise<number> => {
     const response = (await join(0)) as HeartbeatResponse
     state.bytes = 0
-    cache.onHeartbeat(state.isOlder ? { ...response, memberCounts: undefined } : response)
+    cache.onHeartbeat(response)
     await Promise.allSettled(pending.splice(0))
     await clock.advance(0)
     return state.bytes
@@ -42,14 +42,17 @@ async function datacenter(t: Test, clients: number) {
 }
 
 void t.test('after any changes, a client agent has the same member list as its server', async t => {
-  const { calls, membership, cache, join, heartbeat } = await datacenter(t, 5)
+  const { calls, catalog, membership, cache, join, heartbeat } = await datacenter(t, 5)
   const random = seeded(3)
   const pick = (): number => 1 + Math.floor(random() * 8)
   const changes = [
     () => join(pick()),
     // A rename, or the name of another member in any letter case.
     () => join(pick(), `${random() < 0.5 ? 'c' : 'C'}${pick()}`),
-    () => calls.call('member/leave', { id: infoOf(pick()).id }),
+    () => {
+      const { id } = infoOf(pick())
+      return calls.call('member/leave', { id, info: catalog.members.get(id)?.info })
+    },
     () => membership.forceLeave(`c${pick()}`, true),
   ]
   for (let round = 0; round < 150; round++) {
@@ -99,14 +102,6 @@ void t.test('in a large datacenter, a client agent holds a sample until all memb
   cache.onHeartbeat({ membersRevision: 1, memberCounts: counts } as HeartbeatResponse)
   await cache.refresh()
   t.ok(cache.isSample, 'it stops following when nobody needs the list')
-})
-
-void t.test('with an older server, a client agent of a large datacenter has all members', async t => {
-  const { membership, cache, state, join, heartbeat } = await datacenter(t, 600)
-  state.isOlder = true
-  await join(999)
-  await heartbeat()
-  t.strictSame([cache.isSample, cache.members], [false, membership.members()])
 })
 
 void t.test('a client agent that has missed more changes than the server retains gets the whole list', async t => {

@@ -23,7 +23,16 @@ async function connected(t: Test, ttl: number, others = 0, hasMoved = () => fals
     lanMember(agentInfo(`m${at}`, `m${at}`, { address: `10.1.${at >> 8}.${at & 255}` }), {}, 'alive'),
   )
   const memberCounts = countMembers(members)
-  const response = { ttl, every: ttl / 3, servers, datacenters: [], membersRevision: 0, memberCounts, peers: [] }
+  const response = {
+    ttl,
+    every: ttl / 3,
+    dueIn: ttl / 3,
+    servers,
+    datacenters: [],
+    membersRevision: 0,
+    memberCounts,
+    peers: [],
+  }
   const ends = servers.map(({ address }) => network.open(`${address}:8301`))
   for (const { server } of ends) {
     server.handle('join/hello', access, () => Promise.resolve({ self: servers[0], datacenter: 'dc1', servers }))

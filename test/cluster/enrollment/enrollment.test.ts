@@ -112,14 +112,14 @@ void t.test('a machine sends nothing until the certificate proves a server of it
   t.strictSame(received, [])
 })
 
-void t.test('a server of an earlier release yields the advice to upgrade', async t => {
+void t.test('another TLS server yields the advice to specify a cluster port', async t => {
   const { requestFor } = await openHandler(t)
   const server = tls.createServer({ ALPNProtocols: ['http/1.1'] }).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
   t.match(await failure(enrollAt(await requestFor('c1'), (server.address() as AddressInfo).port)), {
     message: /it does not support join tokens/,
-    hint: /upgrade all servers/,
+    hint: /the cluster port/,
   })
 })
 

@@ -26,8 +26,13 @@ const session = (id: string, node: string) => ({
   checks: [],
 })
 
-const announceRestart = ({ calls }: Pick<Started, 'calls'>, digit: string) =>
-  calls.call(method.restart, { id: uuid(digit), grace: 30_000, leaves: false })
+const announceRestart = ({ calls, catalog }: Pick<Started, 'calls' | 'catalog'>, digit: string) =>
+  calls.call(method.restart, {
+    id: uuid(digit),
+    info: catalog.members.get(uuid(digit))?.info,
+    grace: 30_000,
+    leaves: false,
+  })
 
 /** A client agent that sends a heartbeat every two seconds until it is stopped. */
 function client({ calls, clock }: Started, name: string, digit: string, given: Parameters<typeof agentInfo>[2] = {}) {
@@ -113,7 +118,7 @@ void t.test('the members and the catalog track a client agent as it joins, fails
   t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
   t.ok(catalog.services.get('c1', 'web'), 'its services are retained')
 
-  await calls.call(method.leave, { id: uuid('c') })
+  await calls.call(method.leave, { id: uuid('c'), info: agentInfo('c1', 'c') })
   t.strictSame(memberStatuses(membership), ['c1 left', 's1 alive'])
   t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
@@ -287,7 +292,7 @@ void t.test(
     const beat = (i: number, address = '127.0.0.9') =>
       calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
     await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
-    await announceRestart({ calls }, '1899')
+    await announceRestart({ calls, catalog }, '1899')
     const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
     const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
     t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
@@ -313,7 +318,7 @@ void t.test(
     }
     for (const change of [{ tags: { ...usual.tags, acls: '1' } }, { info: { ...usual.info, address: '127.0.0.10' } }]) {
       await settle()
-      if ('info' in change) await announceRestart({ calls }, 'c')
+      if ('info' in change) await announceRestart({ calls, catalog }, 'c')
       await calls.call(method.heartbeat, { ...usual, ...change })
       t.match(catalog.members.get(uuid('c')), change)
     }
@@ -346,8 +351,10 @@ void t.test('invalid heartbeats and leave requests write nothing to the catalog'
   for (const body of [null, {}, { info: serverInfo('x', 'f') }, { info: agentInfo('x', 'f', { datacenter: 'dc9' }) }]) {
     await t.rejects(server.calls.call(method.heartbeat, body), MusterError)
   }
-  await t.rejects(server.calls.call(method.leave, { id: uuid('a') }), { code: 'CLUSTER_UNKNOWN_MEMBER' })
-  await server.calls.call(method.leave, { id: uuid('f') })
+  await t.rejects(server.calls.call(method.leave, { id: uuid('a'), info: serverInfo('s1', 'a') }), {
+    code: 'CLUSTER_UNKNOWN_MEMBER',
+  })
+  await server.calls.call(method.leave, { id: uuid('f'), info: agentInfo('x', 'f') })
   t.equal(server.catalog.revision, revision)
 })
 

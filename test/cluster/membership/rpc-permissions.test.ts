@@ -21,8 +21,8 @@ void t.test("a heartbeat, a restart and a leave each require write permission on
   const { outcome } = await setup(t)
   for (const [method, body] of [
     [memberMethods.heartbeat, heartbeatOf(web)],
-    [memberMethods.restart, { id: web.id, grace: 1000, leaves: false }],
-    [memberMethods.leave, { id: web.id }],
+    [memberMethods.restart, { id: web.id, info: web, grace: 1000, leaves: false }],
+    [memberMethods.leave, { id: web.id, info: web }],
   ] as const) {
     t.equal(await outcome(callerAllowed('node:write:db', 'node:read:web'), method, body), 'ACL_DENIED', method)
     t.equal(await outcome(callerAllowed('node:write:web'), method, body), 'allowed', method)

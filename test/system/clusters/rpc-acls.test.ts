@@ -67,7 +67,6 @@ const expected: Readonly<Record<string, Expected>> = {
   'member/standing': open,
   'member/witness': { gets: 'absent' },
   'server/age': { gets: 'open', body: () => ({ datacenter: '' }) },
-  'server/times': open,
   'query/resolve': {
     gets: 'blind',
     body: () => ({ agent: 's1', name: 'geo', client: { address: '127.0.0.1' } }),

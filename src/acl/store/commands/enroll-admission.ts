@@ -129,9 +129,8 @@ function assertNameIsFree(
 const hasVacated = ({ state, info }: MemberRecord, address: string): boolean =>
   (state === 'left' || state === 'failed') && canonicalAddress(info.address) === canonicalAddress(address)
 
-/** A node ID is no secret. An agent of 0.2.0 has no probe key, so its ID counts only while it is away on purpose. */
-function isSameMachine({ info, probeKey, state, absence }: MemberRecord, machine: EnrollingMachine): boolean {
-  if (!sameName(info.id, machine.nodeId)) return false
-  if (probeKey === undefined) return state === 'left' || absence?.reason === 'restarting'
+/** A node ID is no secret, so a stored member without a probe key matches no machine. */
+function isSameMachine({ info, probeKey }: MemberRecord, machine: EnrollingMachine): boolean {
+  if (!sameName(info.id, machine.nodeId) || probeKey === undefined) return false
   return hashOfSecret(probeKey) === hashOfSecret(machine.probeKey)
 }

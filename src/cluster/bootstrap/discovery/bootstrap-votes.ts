@@ -166,7 +166,7 @@ function shouldBeCandidate(state: BootstrapState, peers: PeerSnapshot): boolean 
 }
 
 /**
- * Servers of earlier releases report no catalog size. If one is present, no server compares sizes, because two servers
+ * A server that runs no Raft reports no catalog size. If one is present, no server compares sizes, because two servers
  * could otherwise each wait for the other.
  */
 const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>

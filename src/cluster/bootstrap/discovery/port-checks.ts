@@ -90,7 +90,7 @@ export class PortChecks {
         ...(outgoing === undefined ? [] : [raftPortFailure(self, server, outgoing)]),
       ]
     } catch (error) {
-      // An earlier release lacks this RPC, and a server that stops rejects it.
+      // A server that starts or stops rejects this RPC.
       return isUnreachable(error) ? [joinFailureOf(error, `server ${server.name}`)] : []
     }
   }

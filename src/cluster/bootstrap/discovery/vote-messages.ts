@@ -13,8 +13,8 @@ export interface VoteRequest {
   readonly hasCatalog: boolean
   /** A random ID of this candidacy, not an ACL token. */
   readonly token: string
-  /** The candidate's etcd version. Earlier releases omit it. */
-  readonly etcd: string | undefined
+  /** The candidate's etcd version. */
+  readonly etcd: string
 }
 
 export const encodeVoteRequest = (request: VoteRequest): object => renameKeys(request, { hasCatalog: 'carries' })
@@ -24,7 +24,7 @@ export function readVoteRequest(body: unknown): VoteRequest {
   const request = new MessageReader(body, 'a bootstrap vote request')
   return {
     from: request.text('from'),
-    etcd: request.optionalText('etcd'),
+    etcd: request.text('etcd'),
     hasCatalog: request.flag('carries'),
     token: request.text('token'),
   }

@@ -121,7 +121,7 @@ export async function othersHaveLeader(
 
 /**
  * Whether the cluster has removed this server's etcd member. True only if the member is missing from a list that a
- * quorum has confirmed. Older muster releases send unconfirmed lists, which may be stale on etcd 3.4 and are ignored.
+ * quorum has confirmed.
  */
 export async function wasRemoved(
   { knownServers, rpc, log, signal }: MemberContext,
@@ -146,6 +146,5 @@ function confirmsRemoval(
 ): boolean {
   const list = new MessageReader(response, 'the list of members')
   const members = list.list('members', maxServers, String)
-  if (!list.has('linearizable') || !list.flag('linearizable')) return false
   return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)
 }

@@ -19,18 +19,14 @@ interface Peer {
   readonly peerUrls: readonly string[]
 }
 
-/**
- * Rejects with ETCD_VERSION if a server's etcd does not fit this server's cluster.
- * @param version undefined if an earlier release of muster did not send it
- */
+/** Rejects with ETCD_VERSION if a server's etcd does not fit this server's cluster. */
 export async function checkJoinerVersion(
   context: MemberContext,
   { id, name }: ServerInfo,
   peerUrl: string,
-  version: string | undefined,
+  version: string,
 ): Promise<void> {
   const agreed = await context.etcdProcess.clusterVersion()
-  if (version === undefined) return
   const server = { name: `server ${name}`, version, isJoining: true }
   const members = dependsOnMembers(server, agreed) ? await context.admin.members(true) : []
   // Skip the member that the joiner replaces, and a learner that has never started.
@@ -41,7 +37,7 @@ export async function checkJoinerVersion(
 
 /**
  * Rejects with ETCD_VERSION if this server must not start this version of etcd. Normally its data shows that the
- * version fits, so a start needs no other server. A join is checked too, because earlier releases admit a newer etcd.
+ * version fits, so a start needs no other server.
  */
 export async function checkOwnVersion(context: MemberContext, start: EtcdStart, version: string): Promise<void> {
   if (start.how === 'bootstrap') return

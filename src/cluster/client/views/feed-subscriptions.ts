@@ -28,6 +28,7 @@ export class FeedSubscriptions {
   /** Returns the request that opens a stream with all views. It replaces the pending changes. */
   restart(stream: WatchedStream, views: readonly ViewSubscriptionRequest[]): object {
     this.#clear()
+    // Needed for a rolling upgrade from 0.8.0, whose servers send status lines only on request.
     return { ...this.#encode(stream, views, []), withStatus: true }
   }
 

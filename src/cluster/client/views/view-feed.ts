@@ -214,9 +214,6 @@ export class ViewFeed {
         else if (!controller.signal.aborted && servers.hasCurrent) this.#avoided = address
       }
     }
-    // An older server sends no regular status (`next` is Infinity), so its data counts as current until the stream
-    // ends.
-    if (this.age === 0 && stream.status.next === Infinity) this.#currentAt = clock.monotonic()
     this.#watchdog.stop()
     this.#barriers.failPending()
     this.#stream = undefined
@@ -241,16 +238,14 @@ export class ViewFeed {
 
   #onStatus(stream: FeedStream, status: StreamStatus, now: number): void {
     const isFirst = stream.statusCount++ === 0
-    const isOlderServer = status.next === Infinity
     stream.status = status
     if (status.age === 0 && stream.hasIgnoredData) {
       stream.controller.abort()
       return
     }
     // The first status arrives before the views, so it does not show that the cached views are current.
-    if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
-      this.#currentAt = Math.max(this.#currentAt, now - status.age)
-    if (!isFirst || isOlderServer) this.#failures = 0
+    if (!isFirst || this.#currentAt === -Infinity) this.#currentAt = Math.max(this.#currentAt, now - status.age)
+    if (!isFirst) this.#failures = 0
     if (status.barrier !== undefined) this.#barriers.confirm(status.barrier)
     // After the first status, the stream is open. After the second, all views have arrived.
     if (isFirst) {
@@ -258,8 +253,6 @@ export class ViewFeed {
       this.#preferred = undefined
       if (this.#avoided === stream.address) this.#avoided = undefined
       void this.#subscriptions.send()
-      // An older server sends no second status.
-      if (isOlderServer) this.#endMove()
     } else if (stream.statusCount === 2) this.#endMove()
     else if (status.age >= fixedTimings.staleAfterMs) void this.#leaveStaleServer(stream)
     else if (now >= stream.returnAt) void this.#returnToSelected(stream)

@@ -4,7 +4,6 @@ import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../cata
 import type { Caller } from '../../../model/acl/access.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import { wholeViews } from '../../../compat/whole-views.js'
 import { FanOutPacer, minPacedReceivers } from '../../../lib/async/fan-out-pacer.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
@@ -13,7 +12,6 @@ import { timingsOf } from '../../timings.js'
 import { LiveView, viewResources } from './live-view.js'
 import { ViewStream, type SharedView } from './view-stream.js'
 import {
-  incrementalViews,
   isExact,
   maxViews,
   noFingerprint,
@@ -21,7 +19,6 @@ import {
   viewKey,
   viewMethods,
   type ViewId,
-  type ViewProtocol,
   type ViewSubscriptionRequest,
   type ViewStreamRequest,
 } from './view-messages.js'
@@ -106,17 +103,15 @@ export class ViewHub {
       if (hub === undefined) throw new MusterError('CLUSTER_NO_DATACENTER', 'No path to datacenter', { status: 500 })
       return hub
     }
-    for (const protocol of [incrementalViews, wholeViews]) {
-      server.handleStream(protocol.stream, viewAccess, async (body, caller, sink) => {
-        const requested = readViewStreamRequest(body)
-        await hubOf(requested.datacenter).#serve(requested, protocol, sink, caller.aborted)
-      })
-      server.handle(protocol.update, viewAccess, async body => {
-        const requested = readViewStreamRequest(body)
-        await hubOf(requested.datacenter).#updateSubscriptions(requested)
-        return {}
-      })
-    }
+    server.handleStream(viewMethods.stream, viewAccess, async (body, caller, sink) => {
+      const requested = readViewStreamRequest(body)
+      await hubOf(requested.datacenter).#serve(requested, sink, caller.aborted)
+    })
+    server.handle(viewMethods.update, viewAccess, async body => {
+      const requested = readViewStreamRequest(body)
+      await hubOf(requested.datacenter).#updateSubscriptions(requested)
+      return {}
+    })
     server.handle(viewMethods.barrier, viewAccess, async body => {
       const request = new MessageReader(body, 'a barrier request')
       await hubOf(request.text('datacenter')).#barrier(request.text('stream'), request.number('barrier'))
@@ -141,8 +136,7 @@ export class ViewHub {
   }
 
   async #serve(
-    { stream: id, add, rateLimit, withStatus = false }: ViewStreamRequest,
-    protocol: ViewProtocol,
+    { stream: id, add, rateLimit }: ViewStreamRequest,
     sink: RpcSink,
     aborted: AbortSignalLike,
   ): Promise<void> {
@@ -156,9 +150,8 @@ export class ViewHub {
     const { clock, age = () => 0, members = () => 0 } = this.#options
     const stream: ViewStream = new ViewStream(sink, clock, {
       id,
-      status: withStatus ? () => ({ age: age(), next: timingsOf(members()).statusMs }) : undefined,
+      status: () => ({ age: age(), next: timingsOf(members()).statusMs }),
       rateLimit,
-      protocol,
       isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,
     })
     this.#streams.set(id, stream)

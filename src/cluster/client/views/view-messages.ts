@@ -19,17 +19,6 @@ export const viewMethods = {
   datacenters: 'view/datacenters',
 } as const
 
-/** The RPC methods and message format that a server uses to serve views. */
-export interface ViewProtocol {
-  readonly stream: string
-  readonly update: string
-  /** The lines that bring an agent from `version` of a view (0: nothing) to its current version. */
-  lines(view: { linesAfter(version: number): readonly Buffer[] }, version: number): readonly Buffer[]
-}
-
-/** Sends a view once, then its changes. */
-export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, version) => view.linesAfter(version) }
-
 /** Maximum views per stream: enough for every service of a large cluster. Clients cache fewer. */
 export const maxViews = 32_768
 /** Maximum length of a view name, as in the catalog. */
@@ -54,7 +43,7 @@ export interface ViewSubscriptionRequest extends ViewId {
   readonly index: number
   /**
    * The {@link digestOfRows} of the client's rows. The index alone does not identify them, since it may recur after a
-   * restore. Agents before 0.5.0 omit it.
+   * restore.
    */
   readonly digest?: string
   /** The token that the view is filtered by; '' for anonymous. Never logged. */
@@ -78,7 +67,7 @@ export type ViewRow =
  * nested JSON strings, so the server encodes each once per revision for all agents and views, and the client decodes it
  * only when it changes.
  *
- * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
+ * A different format needs a new RPC, because a missing field would be read as no change.
  */
 export interface ViewUpdate extends Omit<ViewSubscriptionRequest, 'token'> {
   /** Whether ACLs filtered out any entries. */
@@ -108,18 +97,16 @@ export interface ViewStreamRequest {
   readonly remove: readonly ViewSubscriptionRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
   readonly rateLimit?: RateLimit | undefined
-  /** Requests regular {@link StreamStatus} lines, when the stream opens. */
-  readonly withStatus?: boolean
 }
 
 /**
  * A keepalive line, marked on the wire by the field `hello`. A server sends one when the stream opens, one after the
- * requested views, and then one periodically. An older server sends only the first, without these fields.
+ * requested views, and then one periodically.
  */
 export interface StreamStatus {
   /** Milliseconds since the server's data was last known to be current. */
   readonly age: number
-  /** Milliseconds until the next status; Infinity from an older server. */
+  /** Milliseconds until the next status. */
   readonly next: number
   /** Set in reply to `view/barrier`: the stream has delivered all changes from before that call. */
   readonly barrier?: number
@@ -129,8 +116,8 @@ export interface StreamStatus {
 export function readStatus(value: unknown): StreamStatus {
   const status = new MessageReader(value, 'a stream status')
   return {
-    age: status.has('age') ? status.number('age') : 0,
-    next: status.has('next') ? status.number('next') : Infinity,
+    age: status.number('age'),
+    next: status.number('next'),
     ...(status.has('barrier') && { barrier: status.number('barrier') }),
   }
 }
@@ -156,7 +143,6 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
     add: reader.list('add', maxViews, readViewRequest),
     remove: reader.list('remove', maxViews, readViewRequest),
     rateLimit: reader.has('pace') ? readRateLimit(reader.object('pace')) : undefined,
-    withStatus: reader.has('withStatus'),
   }
 }
 

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { RpcSink } from '../../rpc/index.js'
 import type { LiveView } from './live-view.js'
 import { encodeAge } from '../../server-age.js'
-import { encodeDeniedView, viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
+import { encodeDeniedView, viewKey, type StreamStatus, type ViewId } from './view-messages.js'
 import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
@@ -37,11 +37,10 @@ export class ViewStream {
   readonly #sink: RpcSink
   readonly #clock: Clock
   readonly #rateLimit: RateLimit | undefined
-  readonly #protocol: ViewProtocol
   readonly #isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
   readonly #pending = new Set<SharedView>()
   readonly #id: string
-  readonly #status: (() => StreamStatus) | undefined
+  readonly #status: () => StreamStatus
   #reportedAge = 0
   #statusTimer: Timer | undefined
   #sending: Promise<void> | undefined
@@ -55,14 +54,11 @@ export class ViewStream {
       id,
       status,
       rateLimit,
-      protocol,
       isStillAuthorized,
     }: {
       readonly id: string
-      /** Undefined if the agent has not requested status lines. */
-      readonly status: (() => StreamStatus) | undefined
+      readonly status: () => StreamStatus
       readonly rateLimit: RateLimit | undefined
-      readonly protocol: ViewProtocol
       readonly isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
     },
   ) {
@@ -71,7 +67,6 @@ export class ViewStream {
     this.#sink = sink
     this.#clock = clock
     this.#rateLimit = rateLimit
-    this.#protocol = protocol
     this.#isStillAuthorized = isStillAuthorized
   }
 
@@ -123,9 +118,9 @@ export class ViewStream {
 
   /** Sends a status line, marked on the wire by the field `hello`. `barrier` is the number of a barrier to confirm. */
   sendStatus(barrier?: number): void {
-    const status = this.#status?.()
-    this.#reportedAge = status?.age ?? 0
-    this.#sink.send({ hello: this.#id, ...(status && { ...status, age: encodeAge(status.age), barrier }) })
+    const status = this.#status()
+    this.#reportedAge = status.age
+    this.#sink.send({ hello: this.#id, ...status, age: encodeAge(status.age), barrier })
   }
 
   /**
@@ -133,7 +128,7 @@ export class ViewStream {
    * its outdated views as current.
    */
   startStatusReports(): void {
-    if (this.#status === undefined || this.#closed) return
+    if (this.#closed) return
     if (!this.#isSending) this.sendStatus()
     this.#statusTimer = this.#clock.after(this.#isSending ? 100 : this.#status().next, () => {
       this.startStatusReports()
@@ -178,8 +173,8 @@ export class ViewStream {
       if (this.#closed || subscription === undefined) continue
       if (shared.aclFingerprint !== '' && !(await this.#maySend(shared, subscription))) continue
       // The agent ignores older data from a stale server, so it must learn first that this one has caught up.
-      if (this.#reportedAge > 0 && this.#status?.().age === 0) this.sendStatus()
-      const lines = this.#protocol.lines(shared.view, subscription.version)
+      if (this.#reportedAge > 0 && this.#status().age === 0) this.sendStatus()
+      const lines = shared.view.linesAfter(subscription.version)
       subscription.version = shared.view.version
       let hasCapacity = true
       for (const line of lines) hasCapacity = this.#sink.sendLine(line)

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
 import type { CatalogReads, MemberRecord } from '../../../catalog/index.js'
-import { respondsToHandshake } from '../../../compat/keyless-probe.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import type { StatusReport } from '../../../model/catalog/status-report.js'
@@ -52,8 +51,7 @@ interface WitnessReport {
   readonly isClosed: boolean
 }
 
-/** `reached` is for a member without a probe key, which can give no proof. */
-type ProbeResult = ProbeResponse | 'reached' | 'closed'
+type ProbeResult = ProbeResponse | 'closed'
 
 /** Witnesses per server. A server picks those with the latest heartbeats, which it is most likely to reach. */
 const witnessCount = 3
@@ -164,7 +162,7 @@ export class Investigator {
 
   /** Returns whether a member has responded on any path, and passes on its status report. */
   #accept({ info, probeKey }: MemberRecord, nonce: string, results: readonly (ProbeResult | undefined)[]): boolean {
-    if (probeKey === undefined) return results.includes('reached')
+    if (probeKey === undefined) return false
     const proof = proofOfLife(probeKey, nonce)
     const proven = results.flatMap(one => (typeof one === 'object' && sameSecret(one.proof, proof) ? one : []))
     const [report] = proven.flatMap(one => (one.report === '' ? [] : (openReport(probeKey, nonce, one.report) ?? [])))
@@ -172,11 +170,9 @@ export class Investigator {
     return proven.length > 0
   }
 
-  async #probe({ info, probeKey }: MemberRecord, nonce: string): Promise<ProbeResult> {
-    const { agentRpc } = this.#deps
+  async #probe({ info }: MemberRecord, nonce: string): Promise<ProbeResult> {
     try {
-      if (probeKey !== undefined) return await probe(agentRpc, lanAddress(info), nonce)
-      return (await respondsToHandshake(agentRpc, info, fixedTimings.probeMs)) ? 'reached' : noResponse
+      return await probe(this.#deps.agentRpc, lanAddress(info), nonce)
     } catch (error) {
       return isPortClosed(error) ? 'closed' : noResponse
     }

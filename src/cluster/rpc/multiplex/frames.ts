@@ -20,7 +20,7 @@ export const frameTypes = {
   /** Requests a `pong`. Both have the stream ID 0. */
   ping: 6,
   pong: 7,
-  /** The bytes that its sender has received on the connection (6 bytes). Its stream ID is 0. New in 0.6.0. */
+  /** The bytes that its sender has received on the connection (6 bytes). Its stream ID is 0. */
   ack: 8,
 } as const
 

@@ -16,7 +16,7 @@ export class SendWindow {
   readonly #now: () => number
   #size = sizeBytes.min
   #sent = 0
-  /** Undefined until the first acknowledgment. A peer of 0.5.0 sends none, and gets no limit. */
+  /** Undefined until the first acknowledgment. A peer that sends none gets no limit, because it would stall. */
   #acknowledged: number | undefined
   #fastestMs = Infinity
   /** The full window whose delivery is being timed. */

@@ -68,7 +68,7 @@ void t.test('a silent stream stays open and ages, and makes the selector check i
   t.equal(feed.age, 0)
 })
 
-void t.test('cached views become current with the second status, or the first of an older server', async t => {
+void t.test('cached views become current with the second status', async t => {
   const { feed, add, send, status, end, effects } = scriptedFeed()
   feed.age = 5000
   add('db')
@@ -80,11 +80,6 @@ void t.test('cached views become current with the second status, or the first of
   end()
   await effects(1000)
   t.equal(feed.age, 1000)
-  send({ hello: true })
-  await effects(60_000)
-  end()
-  await effects(300)
-  t.equal(feed.age, 300)
 })
 
 void t.test('changes of the views are batched, wait for the stream to open, and close it if they fail', async t => {
@@ -215,15 +210,4 @@ void t.test('if no stream opens after a move, the feed backs off and the waiting
   t.equal(await effects(), 'open a +db')
   end()
   t.strictSame([await effects(), await held], ['disconnected, back off 0', false])
-})
-
-void t.test('a move to an older server ends with its only status, so that barriers do not hang', async t => {
-  const { feed, script, send, status, effects } = await liveFeed()
-  script.addresses = ['b', 'a']
-  await effects(30_000)
-  status(1)
-  t.equal(await effects(10), 'server/age b, open b +db')
-  void feed.barrier()
-  send({ hello: true })
-  t.equal(await effects(), 'view/barrier b 1')
 })

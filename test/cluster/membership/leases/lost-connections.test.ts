@@ -1,4 +1,5 @@
 import t from 'tap'
+import { registerProbeHandler } from '../../../../src/cluster/membership/probes/probe.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { agentInfo, fakeRpcNetwork, fakeRpcServer, heartbeatOf, pass, serverInfo, startServer } from '../samples.js'
 
@@ -9,14 +10,13 @@ void t.test('a dead agent whose connection closed is marked as failed long befor
   const agents = Array.from({ length: 260 }, (_, i) =>
     agentInfo(`c${i}`, String(i + 1000), { address: `127.0.${i >> 7}.${(i & 127) + 10}` }),
   )
-  const beat = (agent = agentInfo('', '')) => server.calls.call('member/heartbeat', heartbeatOf(agent))
+  const beat = (agent = agentInfo('', '')) =>
+    server.calls.call('member/heartbeat', { ...heartbeatOf(agent), probeKey: 'key' })
   for (const agent of agents) await beat(agent)
   const [gone, back, slow, held] = agents.slice(-4)
   for (const agent of [gone, back, slow, held]) t.match(await beat(agent), { ttl: 24_000 })
   const there = fakeRpcServer()
-  there.server.handle('join/hello', { from: 'anyone', requires: 'server', filtersBy: 'nothing' }, () =>
-    Promise.resolve({ self: slow, datacenter: 'dc1', expect: 0, carries: false, servers: [] }),
-  )
+  registerProbeHandler(there.server, { probeKey: 'key', isMember: () => true, statusReport: () => undefined })
   network.endpoints.set(`${slow?.address}:8301`, there)
   for (const agent of [gone, back, slow]) server.membership.connectionLost(agent?.name ?? '')
   server.membership.connectionLost('nobody')
