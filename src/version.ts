@@ -7,8 +7,17 @@ export const version = '0.8.0'
 /** The oldest release whose agents can share a cluster with this version. */
 export const previousRelease = '0.8.0'
 
+const rankOf = (build: string): number => {
+  const [major = NaN, minor = NaN] = build.split('.', 2).map(part => Number.parseInt(part, 10))
+  return major * 1e6 + minor
+}
+const previousRank = rankOf(previousRelease)
+
+/** Whether an agent's version is older than {@link previousRelease}. No other code compares the versions of agents. */
+export const isOutdated = (build: string): boolean => rankOf(build) < previousRank
+
 /** What to do about an agent that is older than {@link previousRelease}. */
-export const outdatedRemedy = `upgrade every agent to ${previousRelease} before you go further, or stop all agents and upgrade them together`
+export const outdatedRemedy = `upgrade all agents to ${previousRelease} first, or stop all agents and upgrade them together`
 
 /** The oldest Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'

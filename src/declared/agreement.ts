@@ -1,5 +1,4 @@
 import type { CatalogReads } from '../catalog/index.js'
-import { predatesDeclarations } from '../compat/declaring-releases.js'
 import { sameName } from '../lib/text/same-name.js'
 import type { DeclaredSection } from '../model/catalog/declared.js'
 import type { Change, DeclaredKind, Dissent } from './kind.js'
@@ -10,12 +9,10 @@ export interface ServerFiles {
   readonly isSelf: boolean
   /** An `absent` server is expected back, but does not write now. */
   readonly state: 'alive' | 'absent' | 'failed'
-  /** Undefined if the server never declared anything in the section, or if it runs release 0.2.0 or earlier. */
+  /** Undefined if the server never declared anything in the section. */
   readonly digest: string | undefined
   /** The revision at which it published the digest, or 0. */
   readonly published: number
-  /** Whether the server runs 0.2.0 or earlier, in which case its files are unknown. */
-  readonly isUnknown: boolean
 }
 
 /** How the files of this server compare with those of the others. */
@@ -41,19 +38,17 @@ export function serverFiles(
   section: DeclaredSection,
   self: string,
 ): readonly ServerFiles[] {
-  const filesOf = (id: string, build = ''): Pick<ServerFiles, 'digest' | 'published' | 'isUnknown'> => {
-    // A server that was downgraded still has its last digest in the catalog. That digest is ignored.
-    const isUnknown = predatesDeclarations(build)
-    const record = isUnknown ? undefined : digests.get(section, id)
-    return { digest: record?.digest, published: record?.modified ?? 0, isUnknown }
+  const filesOf = (id: string): Pick<ServerFiles, 'digest' | 'published'> => {
+    const record = digests.get(section, id)
+    return { digest: record?.digest, published: record?.modified ?? 0 }
   }
   const others = members
     .servers()
     .filter(({ info, state }) => state !== 'left' && !sameName(info.id, self))
-    .map(({ info: { id, name, build }, state, absence }): ServerFiles => ({
+    .map(({ info: { id, name }, state, absence }): ServerFiles => ({
       name,
       isSelf: false,
-      ...filesOf(id, build),
+      ...filesOf(id),
       state: state === 'failed' ? 'failed' : state === 'alive' && absence === undefined ? 'alive' : 'absent',
     }))
   return [{ name: '', isSelf: true, state: 'alive', ...filesOf(self) }, ...others]
@@ -97,9 +92,7 @@ export function permittedChanges<Some extends Pick<Change, 'op'>>(
 
 /** @param own the digest of this server, which may not be published yet */
 export function dissentOf(servers: readonly ServerFiles[], own: string): Omit<Dissent, 'isUnconfirmed'> | undefined {
-  const others = servers.filter(
-    ({ isSelf, isUnknown, state, digest = '' }) => !isSelf && !isUnknown && state !== 'failed' && digest !== own,
-  )
+  const others = servers.filter(({ isSelf, state, digest = '' }) => !isSelf && state !== 'failed' && digest !== own)
   if (others.length === 0) return undefined
   return {
     servers: others.map(({ name }) => name),
@@ -123,8 +116,7 @@ export function conflictOf(
     const effect = effectOfConflict ?? 'nothing is changed or deleted'
     return { cause: `"${section}" differs from that of ${conflicting.join(', ')}, so ${effect}`, remedy }
   }
-  // An earlier release applies its ACL files without publishing a digest.
   if (abstaining.length === 0 || isUndeclared || followsLeader === true) return undefined
   const cause = `"${section}" is not declared on ${abstaining.join(', ')}, so ${effectOfConflict ?? 'nothing is deleted'}`
-  return { cause, remedy: `${remedy}, after upgrading those that run 0.2.0 or earlier` }
+  return { cause, remedy }
 }

@@ -1,5 +1,4 @@
 import type { AgentInfo } from '../catalog/index.js'
-import { predatesDeclarations } from '../compat/declaring-releases.js'
 import type { CheckDefinition, Declared, Settings } from '../config/index.js'
 import { MusterError } from '../lib/errors.js'
 import type { Problem } from '../lib/problem.js'
@@ -19,7 +18,7 @@ export interface ExternalChecksDeps extends LeaderChecksDeps {
   /** The checks in this server's files, by version. */
   readonly definitions: () => ReadonlyMap<string, CheckDefinition>
   /** Returns the leader if it is another server. */
-  readonly otherLeader: () => Pick<AgentInfo, 'id' | 'name' | 'build'> | undefined
+  readonly otherLeader: () => Pick<AgentInfo, 'id' | 'name'> | undefined
 }
 
 /** The checks of nodes without an agent, which a server runs while it is the leader. */
@@ -94,11 +93,8 @@ export class ExternalChecks {
     const { catalog, definitions, otherLeader } = this.#deps
     if (definitions().size === 0 && !this.isLeader) return []
     const leader = otherLeader()
-    // A leader of an earlier release neither runs the checks nor marks them as not checked. Such a leader normally has
-    // no digest, but a downgrade can leave a digest behind, so its version is tested too.
-    const runsNone =
-      leader !== undefined
-      && (predatesDeclarations(leader.build) || catalog.digests.get('nodes', leader.id) === undefined)
+    // A leader without a digest has never declared a node, so it neither runs the checks nor marks them as not checked.
+    const runsNone = leader !== undefined && catalog.digests.get('nodes', leader.id) === undefined
     const unchecked = declaredNodes(catalog)
       .flatMap(name => catalog.checks.ofNode(name))
       .filter(({ output }) => runsNone || isNotChecked(output))
@@ -109,7 +105,7 @@ export class ExternalChecks {
         code: 'declared-unchecked',
         subject: 'nodes',
         cause: `the leader ${name} does not run ${count(unchecked.length, 'declared check')}, whose status is frozen`,
-        remedy: 'give all servers the same files, after upgrading those that run 0.2.0 or earlier',
+        remedy: 'give all servers the same files',
       },
     ]
   }

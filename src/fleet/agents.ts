@@ -1,5 +1,4 @@
 import type { MemberRecord } from '../catalog/index.js'
-import { isBefore05 } from '../compat/before-0-5.js'
 import { nextTurn } from '../lib/async/next-turn.js'
 import { grouped } from '../lib/data/grouped.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
@@ -20,9 +19,8 @@ const unknownTexts = {
   'silent': 'not in contact with a server',
   'restarting': 'restarting',
   'denied': 'unknown, because the token lacks agent:read',
-  'old-release': 'unknown, because releases before 0.5.0 do not report',
   'no-report': 'no recent report',
-  'no-revisions': 'unknown, because deployments are reported only if the agent and its server run 0.6.0 or later',
+  'no-revisions': 'unknown, because the agent has not reported on its deployment yet',
   'node-denied': 'its instances are unknown, because the token lacks node:read',
 }
 
@@ -64,11 +62,11 @@ export async function agentsStatus(
     const isCurrent = absence === undefined || (facts.responses.has(id) && authorizer.allows('agent', 'read', name))
     const reported = held !== undefined && isCurrent ? visibleProblems(held, authorizer) : []
     const visible = deployment.withoutEarlierFailures(name, reported)
-    // An age from before 1970 is how 0.5.0 reports a datacenter that it has never reached.
+    // An age from before 1970 gives no valid time.
     for (const { age, fields } of visible) problems.add(fields, name, age > facts.now ? undefined : facts.now - age)
     const reason = absence ?? (held && whyIncomplete(held, query, authorizer.allows('node', 'read', name)))
     if (reason !== undefined || held === undefined) {
-      const Code = reason ?? whyMissing(member)
+      const Code = reason ?? 'no-report'
       unknown.add({ Code, Message: unknownTexts[Code] }, name, absentSince(facts, member))
       continue
     }
@@ -121,11 +119,6 @@ function whyIncomplete({ report }: HeldReport, { revision, isSettled }: StatusQu
 function whyUnusable({ info, state, absence }: MemberRecord, authorizer: AclAuthorizer) {
   if (state === 'failed') return state
   return absence?.reason ?? (authorizer.allows('agent', 'read', info.name) ? undefined : 'denied')
-}
-
-function whyMissing({ info }: MemberRecord): keyof typeof unknownTexts {
-  if (isBefore05(info.build)) return 'old-release'
-  return 'no-report'
 }
 
 function visibleProblems({ age: reportAge, report }: HeldReport, authorizer: AclAuthorizer) {

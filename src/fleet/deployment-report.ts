@@ -1,4 +1,4 @@
-import { fieldsOf, isObject } from '../lib/data/plain-data.js'
+import { fieldsOf, isObject, type Fields } from '../lib/data/plain-data.js'
 import type { Change } from '../model/changes.js'
 
 /** Of each list in a report. */
@@ -12,14 +12,6 @@ export interface DirectoryRevision {
   readonly running: string
   /** '' if the `REVISION` file is missing, empty or invalid. */
   readonly onDisk: string
-}
-
-/** A check that holds a deployment back, as 0.6.0 reports it. */
-export interface UnprovenCheck {
-  readonly id: string
-  /** The name of its service. '' for a check of the node, or for the entry of all checks that do not fit. */
-  readonly service: string
-  readonly hasRun: boolean
 }
 
 export const findingStates = [
@@ -62,10 +54,7 @@ export interface DeploymentReport {
   readonly revisions: readonly DirectoryRevision[]
   /** What it is still doing, as {@link pendingTexts} has it. An agent of a later release may report other codes. */
   readonly pending: readonly string[]
-  /** Used only if `own` is missing. */
-  readonly checks: readonly UnprovenCheck[]
-  /** Undefined if the agent, or a server that has forwarded the report, runs 0.6.0. */
-  readonly own?: Findings | undefined
+  readonly own: Findings
   /** Of the declared nodes. Only the leader reports them. */
   readonly external?: Findings | undefined
   /** Milliseconds since the agent has applied its last revision, or one of the suspect checks has succeeded. */
@@ -117,29 +106,19 @@ const readFindingList = (value: unknown, otherwise: FindingState): readonly Find
       node: readName(node),
     }))
 
-const readFindings = (value: unknown): Findings | undefined =>
-  isObject(value)
-    ? {
-        suspects: readFindingList(value.suspects, 'not-run'),
-        unverified: readFindingList(value.unverified, 'unreported'),
-      }
-    : undefined
+const readFindings = ({ suspects, unverified }: Fields): Findings => ({
+  suspects: readFindingList(suspects, 'not-run'),
+  unverified: readFindingList(unverified, 'unreported'),
+})
 
-/** Bounds the report of another agent. Returns undefined if there is none. */
+/** Bounds the report of another agent. A report without findings counts as none, so that it cannot pass as a success. */
 export const readDeploymentReport = (value: unknown): DeploymentReport | undefined =>
-  isObject(value)
+  isObject(value) && isObject(value.own)
     ? {
         revisions: readRevisions(value.revisions),
         pending: readList(value.pending).map(readText),
-        checks: readList(value.checks)
-          .map(fieldsOf)
-          .map(({ id, service, hasRun }) => ({
-            id: readText(id),
-            service: readName(service),
-            hasRun: hasRun === true,
-          })),
         own: readFindings(value.own),
-        external: readFindings(value.external),
+        external: isObject(value.external) ? readFindings(value.external) : undefined,
         revisionAge: readAge(value.revisionAge),
         templateLag: readAge(value.templateLag),
       }

@@ -19,11 +19,6 @@ import { isHealthy } from './services.js'
 
 const texts: ReadonlyMap<string, string> = new Map(Object.entries(pendingTexts))
 
-const oldRelease = {
-  Code: 'old-release',
-  Message: 'its checks did not run again, and earlier failures count, because the agent or its server runs 0.6.0',
-}
-
 interface ReportedProblem {
   readonly fields: Pick<AgentGroup, 'Code' | 'Message'>
   readonly mayBeEarlier: boolean
@@ -70,9 +65,8 @@ export class DeploymentComparison {
     }
     if (!isSettled) return
     if (step !== undefined && difference === undefined) this.#unmet.add({ Code: 'pending', Message: step }, node)
-    this.#addFindings(node, own ?? findingsOfOldRelease(report))
-    if (own === undefined) this.#unverified.add(oldRelease, node)
-    else this.#withFindings.add(node.toLowerCase())
+    this.#addFindings(node, own)
+    this.#withFindings.add(node.toLowerCase())
     this.#revisionAge = Math.min(this.#revisionAge, age + revisionAge)
     if (templateLag !== undefined && difference === undefined) this.#templateAges.set(node, age + templateLag)
   }
@@ -156,17 +150,6 @@ export class DeploymentComparison {
       .some(instance => isHealthy(instance, onlyPassing) && instance.service.tags.some(tag => sameName(tag, id)))
   }
 }
-
-const findingsOfOldRelease = ({ checks }: DeploymentReport): Findings => ({
-  suspects: checks.map(({ id, service, hasRun }) => ({
-    state: hasRun ? 'failed' : 'not-run',
-    kind: 'check',
-    id,
-    service,
-    node: '',
-  })),
-  unverified: [],
-})
 
 /** Returns undefined if every directory runs the revision on its disk, and one of them runs the wanted revision. */
 function revisionDifference(revisions: readonly DirectoryRevision[], wanted: string | undefined): string | undefined {

@@ -1,5 +1,6 @@
 // One line for each kind of problem, in which % stands for its subject. Problems with equal lines are listed together.
 import type { ProblemCode } from '../lib/problem.js'
+import { outdatedRemedy } from '../version.js'
 
 /** With these problems, an agent does not run what its files say. */
 const fileTexts = {
@@ -57,6 +58,7 @@ const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, 
   'cluster-changed': 'the agent has just moved to this cluster',
   'node-awaited': 'agents of the restored snapshot have not returned',
   'no-leader': 'the servers have no leader',
+  'member-outdated': `muster is too old on %; ${outdatedRemedy}`,
   'node-name-retained': 'the agent runs under its previous host name',
   'node-rejected': 'the cluster rejects the server',
   'server-unreachable': 'a port to another server is closed',
@@ -76,7 +78,6 @@ const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, 
   'acl-tokens-revived': 'a restore has made deleted % valid again',
   'acl-tokens-postdated': 'some % were created while a clock was ahead, and outlast their TTL',
   'acl-unbound-tokens': 'some agent tokens are not bound to their node',
-  'acl-binding-ignored': 'an old agent ignores the binding of tokens',
   'acl-replication-failing': 'ACL replication from % fails',
   'catalog-unreadable': 'entries of the table % cannot be decoded',
   'catalog-unused': '% has data that the cluster lacks',
@@ -120,7 +121,7 @@ export const earlierToken = 'earlier-token'
 
 /**
  * Whether a problem may have a cause outside the files. The agent's gate then says whether a deployment is to
- * blame. Agents before 0.8.0 report these problems without a kind.
+ * blame.
  */
 export const mayBeEarlierFailure = (kind: string | undefined): boolean =>
   kind === 'critical-service' || kind === 'other-datacenter' || kind === earlierToken

@@ -21,7 +21,7 @@ export interface ProblemReport {
   readonly problems: readonly ProblemSummary[]
   /** Whether the agent has more problems than fit. */
   readonly isTruncated: boolean
-  /** Undefined if the agent, or a server that has forwarded the report, runs 0.5.0. */
+  /** Undefined while the agent starts. */
   readonly deployment?: DeploymentReport | undefined
 }
 

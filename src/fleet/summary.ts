@@ -1,5 +1,4 @@
 // The sentences that the command and the web UI both show.
-import { isBefore05 } from '../compat/before-0-5.js'
 import { shortAge } from '../lib/time/short-age.js'
 import type { FleetStatus, UnhealthyServer } from '../model/fleet-status.js'
 
@@ -51,10 +50,9 @@ function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy },
 
 function agentsText({ Agents: { Alive, Failed, Left, Versions }, Filtered }: StatusParts): string {
   if (Alive + Failed === 0) return Filtered ? 'unknown, because the token may not read any node' : 'none'
-  const versions = Versions.slice(0, maxVersions).map(({ Version, Count }) => {
-    const [runs, reports] = Count === 1 ? ['runs', 'does not report'] : ['run', 'do not report']
-    return `${Count} ${runs} ${Version}${isBefore05(Version) ? ` and ${reports}` : ''}`
-  })
+  const versions = Versions.slice(0, maxVersions).map(
+    ({ Version, Count }) => `${Count} ${Count === 1 ? 'runs' : 'run'} ${Version}`,
+  )
   if (Versions.length > maxVersions) versions.push('the others run other versions')
   const last = versions.pop()
   const list = last === undefined ? '' : ` ${versions.length > 0 ? `${versions.join(', ')}, and ` : ''}${last}.`

@@ -1,11 +1,6 @@
 import t from 'tap'
-import { memberAlive, memberLeft } from '../../src/catalog/index.js'
-import { assertNoOneWayMirror } from '../../src/compat/one-way-mirror.js'
 import { isSecretDataFile } from '../../src/compat/published-data-files.js'
 import { unmarkedAgentTokens } from '../../src/compat/unmarked-agent-tokens.js'
-import { hours } from '../../src/lib/time/duration.js'
-import { openCatalog } from '../catalog/samples.js'
-import { serverInfo } from '../cluster/membership/samples.js'
 
 void t.test("the data files that hold secrets are distinguished from a user's own", async t => {
   const secret = [
@@ -22,16 +17,6 @@ void t.test("the data files that hold secrets are distinguished from a user's ow
     'checks/state/journal',
   ]
   t.strictSame([...secret, '', 'values/a', 'values/cluster-key', 'cluster-key.txt'].filter(isSecretDataFile), secret)
-})
-
-void t.test('the export and exclusions wait until each server before 0.4.0 has left', async t => {
-  const { catalog } = await openCatalog(t)
-  const older = serverInfo('s2', 'b', { build: '0.3.0' })
-  for (const info of [serverInfo('s1', 'a'), older]) await catalog.execute(memberAlive({ info, tags: {} }))
-  const assert = assertNoOneWayMirror.bind(undefined, catalog)
-  t.throws(assert, { code: 'MIRROR_OLDER_SERVER' })
-  await catalog.execute(memberLeft(older.id, hours(1)))
-  t.doesNotThrow(assert)
 })
 
 void t.test('an unmarked agent token counts only with its DNS token, and in a single datacenter', async t => {

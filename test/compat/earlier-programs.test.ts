@@ -1,7 +1,5 @@
 import t from 'tap'
-import type { MemberRecord } from '../../src/catalog/members/types.js'
 import { fromAnyRelease } from '../../src/compat/lower-case-reports.js'
-import { allRespectReadLease } from '../../src/compat/read-lease.js'
 import { validateText } from '../../src/config/index.js'
 import { commandLine } from '../support/command-line.js'
 
@@ -70,13 +68,3 @@ t.test('config validation accepts the obsolete key performance.readers with a wa
     [['warning', 'performance.readers']],
   )
 })
-
-t.test(
-  'no server acquires the lease for quorum-free reads while a server of version 0.1.0 may still write',
-  async t => {
-    const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
-    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)
-    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'failed')]), false)
-    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'left')]), true)
-  },
-)

@@ -3,7 +3,7 @@ import { agreementOf, permittedChanges } from '../../src/declared/agreement.js'
 
 /** A server that is alive, with its digest and the revision at which it published that. */
 const server = (digest: string | undefined, published: number, isSelf = false) =>
-  ({ name: `at ${published}`, state: 'alive', isUnknown: false, digest, published, isSelf }) as const
+  ({ name: `at ${published}`, state: 'alive', digest, published, isSelf }) as const
 
 void t.test('only the server that received the newest files last writes them', async t => {
   const isWriter = (...others: readonly ReturnType<typeof server>[]) =>

@@ -58,11 +58,11 @@ export class TestServer {
   }
 
   /** Joins without starting the reconcilers. */
-  async join(build = version): Promise<void> {
+  async join(): Promise<void> {
     const { id, name } = this
     const address = '127.0.0.1'
     const ports = { raft: 0, lan: 0, wan: 0 }
-    const info = { id, name, address, ports, wanAddress: address, datacenter: 'dc1', build, server: true }
+    const info = { id, name, address, ports, wanAddress: address, datacenter: 'dc1', build: version, server: true }
     await this.datacenter.catalog.execute(memberAlive({ info, tags: {} }))
   }
 

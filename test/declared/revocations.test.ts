@@ -182,10 +182,9 @@ t.test('what the leader has revoked returns at once if the other servers still h
   t.strictSame(permissionsIn(dc.catalog), states[0])
 })
 
-t.test('a server that has failed or runs 0.2.0 holds nothing back, unlike a new one without the token', async t => {
+t.test('a server that has failed holds nothing back, unlike a new one without the token', async t => {
   const { dc, s1, s2, states } = await afterReleases(t, token(), {})
   await s2.fail()
-  await dc.add().join('0.2.0')
   const fresh = await dc.start()
   write(s1, token())
   await dc.run(250)

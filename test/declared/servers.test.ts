@@ -79,30 +79,21 @@ t.test('a server that has left no longer counts', async t => {
   t.strictSame([dc.keys, dc.servers[1]?.problems()], [{ a: '1' }, []])
 })
 
-t.test('while a server declares nothing or runs an earlier release, values change and nothing is deleted', async t => {
+t.test('while a server declares nothing, values change and nothing is deleted', async t => {
   const dc = await openDatacenter(t)
   const s1 = await dc.start(kv({ a: '1', gone: '1' }))
   const s2 = await dc.start()
-  const old = dc.add()
+  const s3 = dc.add()
   s2.declarations.setLeader(true)
-  await old.join('0.2.0')
+  await s3.join()
   s1.write(kv({ a: '2' }))
   await dc.run(12_000)
   t.strictSame(dc.keys, { a: '2', gone: '1' })
   t.match(s1.problems(), [/^declared-conflict kv: "kv" is not declared on s2, s3, so nothing is deleted;/])
   t.match(s2.problems(), [/differs from that of s1/])
-  for (const server of [s2, old]) server.write(kv({ a: '2' }))
-  await old.start()
+  for (const server of [s2, s3]) server.write(kv({ a: '2' }))
+  await s3.start()
   await dc.run(2500)
-  t.strictSame(dc.keys, { a: '2' })
-})
-
-t.test('a server that is downgraded holds back no update', async t => {
-  const { dc, s1, s2, s3 } = await threeServers(t, kv({ a: '1' }))
-  s3.stop()
-  await s3.join('0.2.0')
-  for (const server of [s1, s2]) server.write(kv({ a: '2' }))
-  await dc.run()
   t.strictSame(dc.keys, { a: '2' })
 })
 

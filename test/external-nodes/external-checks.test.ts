@@ -22,7 +22,7 @@ const rds = (...checks: readonly object[]): Files => ({
 const optIn = (isOn = true): Files => ({ 'conf/esm.json': { external_nodes: { run_catalog_checks: isOn } } })
 
 /** The external checks of a server, which follow `leader` if that is another one. */
-function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0') {
+function checksOf(t: Test, server: TestServer, leader = server) {
   const { catalog, clock: shared } = server.datacenter
   const state = { isLeader: leader === server, stalledMs: 0 }
   const clock: Clock = {
@@ -40,7 +40,7 @@ function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0')
       stalls: new StallClock(clock),
       tls: { context: () => createSecureContext(), trustedCas: () => [], serverName: () => '' },
       definitions: () => server.declarations.checkDefinitions,
-      otherLeader: () => (leader === server ? undefined : { id: leader.id, name: leader.name, build }),
+      otherLeader: () => (leader === server ? undefined : { id: leader.id, name: leader.name }),
     },
     server.settings,
   )
@@ -140,7 +140,7 @@ t.test('a check that the leader does not run is a problem on the servers that de
   const s2 = await dc.start(rds({ id: 'a', ttl: '1h', status: 'passing' }))
   const problems = () => checksOf(t, s2, s1).checks.problems(unrestrictedCaller)
   const expected = [{ code: 'declared-unchecked', cause: /leader s1 does not run 1 declared check,/ }]
-  t.match(problems(), expected, 'as with a leader of an earlier release')
+  t.match(problems(), expected, 'the leader declares no nodes')
   const leader = checksOf(t, s1)
   leader.write({ 'conf/other.json': { nodes: [{ name: 'other', address: '127.0.0.1' }] } })
   await waitFor(dc, /^passing not checked by s1: its definition is not in the config files/)
@@ -150,7 +150,6 @@ t.test('a check that the leader does not run is a problem on the servers that de
   leader.write({ 'conf/other.json': undefined, ...rds({ id: 'a', ttl: '1h', status: 'passing' }) })
   await dc.run()
   t.strictSame(problems(), [])
-  t.match(checksOf(t, s2, s1, '0.2.0').checks.problems(unrestrictedCaller), expected, 'after a downgrade')
 })
 
 t.test('a node stays declared while its file cannot be loaded, and the leader reports its frozen checks', async t => {

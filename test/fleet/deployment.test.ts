@@ -57,7 +57,6 @@ t.test('a deployment passes only if the report of each selected agent proves it'
       { nodes: ['web-1'], revision: undefined, isSettled: false },
     ],
     ['failing check', check('other')],
-    ['failing check', { own: undefined, checks: [{ id: 'c', service: 'web', hasRun: true }] }],
     ['failing watch', own({ kind: 'watch', service: '' })],
     ['ok', own({ state: 'maintenance' }, 'unverified')],
     ['ok', { templateLag: 0, revisionAge: 1000 }],
@@ -86,7 +85,7 @@ t.test('one critical instance fails the wait, unless it is in maintenance', asyn
   t.equal(await verdict(), 'ok')
 })
 
-t.test('an earlier failure is ignored only on request, and only with a report of this release', async t => {
+t.test('an earlier failure is ignored only on request', async t => {
   const { instance, deploy, status, verdict } = await deployedFleet(t)
   const lenient = { ignoresEarlierFailures: true }
   for (const node of ['web-1', 'web-2']) await instance(node, 'web', 'critical')
@@ -94,14 +93,9 @@ t.test('an earlier failure is ignored only on request, and only with a report of
   t.strictSame([await verdict(), await verdict(lenient)], ['failing critical', 'ok'])
   const lines = statusLines(await status(undefined, { ...gate, ...lenient }))
   t.match(lines, /^Unverified .*\n +web-1 +check "c" was already failing$/m)
-  deploy('web-1', { revisions: [runs('new')], own: undefined })
-  t.match(await status(undefined, { ...gate, ...lenient }), {
-    Unmet: [{ Code: 'critical', Nodes: { length: 1, 0: 'web-1' } }],
-    Unverified: [{ Code: 'old-release', Nodes: ['web-1'] }],
-  })
 })
 
-t.test('a problem that may be an earlier failure is only unverified, unless its agent is too old to know', async t => {
+t.test('a problem that may be an earlier failure is only unverified', async t => {
   const { deploy, status, verdict } = await deployedFleet(t)
   const lenient = { ignoresEarlierFailures: true }
   for (const [code, kind] of [
@@ -236,8 +230,12 @@ t.test('the wait outlasts a restart, shows progress on a terminal, and explains 
 t.test('the report of another agent is bounded', async t => {
   const text = 'x'.repeat(9999)
   const many = Array.from({ length: 99 }, () => ({ directory: text, running: 1, id: text, service: text }))
-  const report = readDeploymentReport({ revisions: many, pending: [text, null], checks: many, own: { suspects: many } })
+  const report = readDeploymentReport({ revisions: many, pending: [text, null], own: { suspects: many } })
   t.ok(JSON.stringify(report).length < 18_000)
-  t.equal(report?.own?.suspects[0]?.state, 'not-run', 'a state of a later release holds the deployment back')
-  t.equal(report?.checks[0]?.service, '', 'the check counts for every service')
+  t.equal(report?.own.suspects[0]?.state, 'not-run', 'a state of a later release holds the deployment back')
+  t.equal(report?.own.suspects[0]?.service, '', 'the check counts for every service')
+})
+
+t.test('a report without findings counts as no report, and not as a success', async t => {
+  t.equal(readDeploymentReport({ revisions: [runs('new')], pending: [] }), undefined)
 })

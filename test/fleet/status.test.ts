@@ -29,8 +29,8 @@ t.test('the status names what is wrong, with one line for equal problems', async
   t.equal(
     statusLines(await status()),
     `Servers   2 of 3 are healthy; one more failure stops writes. s3 failed 4m ago.
-Agents    7 alive, 1 failed. 6 run 0.5.0, and 1 runs 0.4.0 and does not report.
-            old  unknown, because releases before 0.5.0 do not report
+Agents    7 alive, 1 failed. 6 run 0.5.0, and 1 runs 0.4.0.
+            old  no recent report
             s3   failed, since 4m
 Files     4 agents do not run what their files say:
             3 agents (web1, web2, ...)  a.json:4 is invalid, since 2m

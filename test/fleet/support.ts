@@ -66,7 +66,7 @@ export async function newFleet(t: Test) {
     const own = { suspects: [], unverified: [] }
     const held = {
       ...latest,
-      report: { ...latest.report, deployment: { revisions: [], pending: [], checks: [], own, ...deployment } },
+      report: { ...latest.report, deployment: { revisions: [], pending: [], own, ...deployment } },
     }
     responses.set(idOf('s1'), { reports: [held, ...others.filter(({ id }) => id !== held.id)] })
   }

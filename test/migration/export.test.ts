@@ -368,13 +368,3 @@ void t.test('an import skips copies', async t => {
   t.match({ code, err }, { code: 0, err: '1 node (copy): a copy that muster exported to Consul' })
   t.strictSame(muster.catalog.nodes.all(), [])
 })
-
-void t.test('the export waits while a server of 0.3.0 could become the leader', async t => {
-  const { consul, muster } = await open(t)
-  const id = await addMachine(muster, 'older', true, '0.3.0')
-  await addMachine(muster, 'n1')
-  await (await lead(t, consul, muster)).reports(/^export-failing: a server still runs muster 0.3.0/)
-  t.strictSame(consul.writes, [])
-  await muster.catalog.execute(memberLeft(id, undefined))
-  await waitFor(consul, 'n1')
-})

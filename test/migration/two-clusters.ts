@@ -125,13 +125,8 @@ export async function lead(
 }
 
 /** Adds a member with a passing service `web`, and returns its node ID. */
-export async function addMachine(
-  { catalog, put }: Served,
-  name: string,
-  isServer = false,
-  build = '0.4.0',
-): Promise<string> {
-  const info = agentInfo(name, '1', { id: randomUUID(), server: isServer, build })
+export async function addMachine({ catalog, put }: Served, name: string, isServer = false): Promise<string> {
+  const info = agentInfo(name, '1', { id: randomUUID(), server: isServer })
   await catalog.execute(memberAlive({ info, tags: {} }))
   const Check = { CheckID: 'up', Name: 'up', Status: 'passing', ServiceID: 'web' }
   await put('/v1/catalog/register', { Node: name, SkipNodeUpdate: true, Service: { Service: 'web', Port: 80 }, Check })

@@ -3,7 +3,7 @@ import type { Problem } from '../../lib/problem.js'
 import type { ProblemSource } from './problem-list.js'
 
 /**
- * The servers that enforce no ACLs while others do. Every server reports them, since they may run an earlier release.
+ * The servers that enforce no ACLs while others do. Every server reports them.
  * @param self overrides this server's member record, which may be outdated
  */
 export const enforcementProblems =

@@ -26,6 +26,7 @@ import { giveUpCopiedEnrollment } from '../../setup/index.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from './client-dns.js'
 import { watchViewedNode } from '../cluster/watch-viewed-node.js'
+import { outdatedProblems } from '../problems/outdated-problems.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
@@ -163,7 +164,10 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
     },
   })
   rpc.guard.setSource(() => pool.clusterId)
-  deps.problems.add(() => pool.clusterChange.problems())
+  deps.problems.add(
+    () => pool.clusterChange.problems(),
+    outdatedProblems(() => pool.servers()),
+  )
   return pool
 }
 

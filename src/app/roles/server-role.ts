@@ -45,6 +45,7 @@ import { isSecondary } from '../../config/index.js'
 import { bindingProblems } from '../problems/binding-problems.js'
 import { unreadableEntryProblems } from '../problems/entry-problems.js'
 import { enforcementProblems } from '../problems/enforcement-problems.js'
+import { knownAgents, outdatedProblems } from '../problems/outdated-problems.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
 import { openSnapshots } from './server-snapshots.js'
 import { unlessRejected } from './rejected-server.js'
@@ -153,6 +154,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     rejectionProblems(() => membership.rejection, settings.nodeName),
     restoreProblems(catalog, datacenter),
     unreadableEntryProblems(catalog),
+    outdatedProblems(() => knownAgents(membership, datacenter)),
   )
   const snapshots = openSnapshots(deps, catalog, clusterId, membership)
 
@@ -345,8 +347,7 @@ function monitorAcls(
     enforcementProblems(() => membership.members(), { name: settings.nodeName, hasAcls: settings.acl.enabled }),
   )
   if (!settings.acl.enabled) return
-  const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
-  problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))
+  problems.add(bindingProblems(catalog))
   const ca = () => identities.agent.keyring?.keys[0].servers.publicKey
   problems.add(revivedTokenProblems(catalog, ca, clock), postdatedTokenProblems(catalog, ca, clock))
   if (isSecondary(settings)) problems.add(replicationProblems(catalog, settings.primaryDatacenter))

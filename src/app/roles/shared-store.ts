@@ -1,7 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import { lanAddress, readLeaseTransport } from '../../cluster/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
-import { allRespectReadLease } from '../../compat/read-lease.js'
 import {
   openEtcdStore,
   type EtcdConnection,
@@ -10,6 +9,7 @@ import {
   type Store,
   type WriteQuota,
 } from '../../store/index.js'
+import { isOutdated } from '../../version.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
@@ -60,14 +60,18 @@ export function openSharedStore(
 
 /**
  * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
- * if `performance.read_lease` allows it, its cluster port is bound and all servers respect the lease.
+ * if `performance.read_lease` allows it, its cluster port is bound and no server is outdated. An outdated server may not
+ * wait for the holder, which could then miss a write that the server has acknowledged.
  */
 export const sharedPeers = ({ settings, nodeId, rpc }: RoleDeps, catalog: () => Catalog): ReadPeers =>
   readLeaseTransport(rpc, () =>
-    settings.cluster.readLease && rpc.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
+    settings.cluster.readLease && rpc.server.ports.lan > 0 && !hasOutdatedServer(catalog())
       ? lanAddress(selfServer(settings, nodeId, rpc.server))
       : '',
   )
+
+const hasOutdatedServer = ({ members }: Catalog): boolean =>
+  members.servers().some(({ info, state }) => state !== 'left' && isOutdated(info.build))
 
 const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' | 'error'>> = {
   'watch-lost': 'warn',

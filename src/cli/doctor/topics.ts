@@ -22,6 +22,7 @@ const topics: ReadonlyMap<string, string> = new Map(
     'dns': 'dns',
     'etcd': 'etcd',
     'export': 'export',
+    'member': 'cluster',
     'mirror': 'mirror',
     'move': 'cluster',
     'no': 'cluster',

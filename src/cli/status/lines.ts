@@ -105,9 +105,7 @@ export function lastingObstacles({ Unmet, Problems, Agents }: FleetStatus): read
     ({ AffectsFiles, Code }) =>
       (AffectsFiles && lastingCodes.includes(Code)) || (Code === 'watch-failed' && hasUnmetWatch),
   )
-  const unknown = Agents.Unknown.filter(({ Code }) =>
-    ['denied', 'node-denied', 'old-release', 'no-revisions'].includes(Code),
-  )
+  const unknown = Agents.Unknown.filter(({ Code }) => ['denied', 'node-denied'].includes(Code))
   return [...problems, ...unknown].map(group => printable(groupText(group)))
 }
 

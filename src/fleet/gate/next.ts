@@ -95,7 +95,9 @@ function afterPoll(before: GateState, { busy, obstacles }: Progress): GateState 
   const state = isApplied ? withRunningRevisions(withRerun(waiting)) : withStall(withEarlyBlame(waiting), isBlocked)
   const { revisionAge, templateLag, ...report } = reportOf(state)
   const hasCurrentTemplates = areTemplatesCurrent(templateLag, revisionAge)
-  const isVerified = report.checks.length === 0 && (report.external?.suspects.length ?? 0) === 0
+  // Only a server can tell whether a lost tag matters.
+  const isOwnVerified = report.own.suspects.every(suspect => suspect.state === 'tag-lost')
+  const isVerified = isOwnVerified && (report.external?.suspects.length ?? 0) === 0
   const reported = [report, obstacles, hasCurrentTemplates]
   return {
     ...state,

@@ -1,4 +1,3 @@
-import { asUnprovenChecks } from '../../compat/unproven-checks.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { DeploymentReport, Findings } from '../deployment-report.js'
 import { findingsOf } from './findings.js'
@@ -20,7 +19,6 @@ export function reportOf(state: GateState): DeploymentReport {
       onDisk: onDisk.get(directory) ?? '',
     })),
     pending: sameData([...loaded], [...onDisk]) ? pending : ['reload'],
-    checks: asUnprovenChecks(own.suspects),
     own,
     external: areChecksRunning && isLeader ? findingsOf(checks, 'external') : undefined,
     revisionAge: verifiedAt === undefined ? undefined : now - verifiedAt,

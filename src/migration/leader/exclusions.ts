@@ -1,6 +1,5 @@
 import { excludePrefix } from '../mirror/exclusions.js'
 import { setMirrorExclusions, type Catalog } from '../../catalog/index.js'
-import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
@@ -104,7 +103,6 @@ export class MirrorExclusions {
 
   async #exclude(settings: MirrorSettings, prefix: string, closed: AbortSignal): Promise<void> {
     const { catalog, log } = this.#deps
-    assertNoOneWayMirror(catalog)
     await excludePrefix({ catalog, source: consulApiOf(settings) }, prefix, closed)
     log.info('took a prefix out of the mirror', { prefix })
   }

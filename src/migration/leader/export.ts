@@ -2,7 +2,6 @@ import { Exporter } from '../export/exporter.js'
 import { exposedNames } from '../protection.js'
 import type { ConsulCache } from '../cache/consul-cache.js'
 import type { Catalog } from '../../catalog/index.js'
-import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
@@ -55,10 +54,7 @@ export class MirrorExport {
       const exporter = (this.#exporter = new Exporter({
         catalog,
         cache,
-        consul: () => {
-          assertNoOneWayMirror(catalog)
-          return consulApiOf(settings)
-        },
+        consul: () => consulApiOf(settings),
         anyone: settings.allowUnprotected ? () => Promise.resolve([unrestrictedCaller.authorizer]) : anyone,
         clock,
         log,

@@ -1,7 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import { enrollmentHandler, lanAddress, type Membership } from '../../cluster/index.js'
 import type { RpcServer } from '../../cluster/rpc/index.js'
-import { isBefore04 } from '../../compat/before-0-4.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
@@ -55,9 +54,6 @@ export function serveEnrollments(
     ca: () => identity.keyring?.keys[0].servers.publicKey,
     prepare: () => {
       const ca = enrollmentKey(deps).servers.publicKey
-      const older = servers().find(({ build }) => isBefore04(build))
-      if (older !== undefined)
-        throw unavailable(`muster 0.4.0 on all servers, but ${older.name} has ${older.build}`, 'finish the upgrade')
       return { ca, addresses: servers().slice(0, maxAddresses).map(lanAddress) }
     },
   }

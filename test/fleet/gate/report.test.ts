@@ -13,7 +13,6 @@ t.test('only the leader reports the checks of external nodes, apart from its own
   gate.poll()
   t.strictSame(gate.report.own, { suspects: [finding], unverified: [] })
   t.strictSame(gate.report.external, { suspects: [{ ...finding, node: 'db' }], unverified: [] })
-  t.strictSame(gate.report.checks, [{ id: 'c', service: 'web', hasRun: false }])
 })
 
 t.test('an agent whose checks do not run reports every step as pending, and no findings', async t => {

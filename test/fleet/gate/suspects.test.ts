@@ -293,7 +293,7 @@ t.test('the removal of a check deletes only its own record and finding', async t
   gate.observe(['db', 'web'].map(name => checkOf({ key: name, service: name })))
   gate.observe([], ['db', 'unknown'])
   t.strictSame([...gate.records.keys()], ['web'])
-  t.strictSame(gate.report.checks, [{ id: 'c', service: 'web', hasRun: false }])
+  t.strictSame(gate.report.own.suspects, [{ state: 'not-run', kind: 'check', id: 'c', service: 'web', node: '' }])
 })
 
 t.test('a check is suspect if its record is damaged, or if the first revision after an upgrade adds it', async t => {

@@ -1,11 +1,9 @@
 import t, { type Test } from 'tap'
 import { MirrorExport } from '../../../src/migration/leader/export.js'
 import { startMirroring } from '../../../src/migration/leader/inbound.js'
-import { memberAlive } from '../../../src/catalog/index.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
 import { openCatalog } from '../../catalog/samples.js'
-import { serverInfo } from '../../cluster/membership/samples.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -47,9 +45,8 @@ void t.test('the mirror copies nothing until the data would be protected here', 
   running.close()
 })
 
-void t.test('the export runs only if it is enabled, and not beside a server that would copy it back', async t => {
+void t.test('the export runs only if it is enabled', async t => {
   const deps = await open(t)
-  await deps.catalog.execute(memberAlive({ info: serverInfo('s1', 'a', { build: '0.3.0' }), tags: {} }))
   const exporting = new MirrorExport({ ...deps, anyone: async () => [] })
   const problems = () => exporting.problems(unrestrictedCaller)
   const disabled = exporting.start(deps.settings.mirror, deps.cache)
@@ -62,7 +59,7 @@ void t.test('the export runs only if it is enabled, and not beside a server that
     await deps.clock.advance(1000)
     return problems().length > 0
   })
-  t.match(problems(), [{ cause: 'a server still runs muster 0.3.0' }])
+  t.match(problems(), [{ code: 'export-failing' }], 'the stub of Consul has no routes')
   enabled.close()
 })
 

@@ -7,7 +7,6 @@ import { serverInfo } from '../../cluster/membership/samples.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { until } from '../../support/until.js'
 
 const { mirror } = settingsWith()
 
@@ -32,13 +31,4 @@ void t.test('a prefix is mirrored again only if the leader saw it removed, or is
   await catalog.execute(memberLeft(servers[1].id, hours(1)))
   await exclusions.resume({ ...mirror, kvExclude: ['c/'] })
   t.strictSame(excluded(), ['c/'])
-})
-
-void t.test('no prefix is excluded while an older server could overwrite its keys', async t => {
-  const { exclusions, excluded } = await withServers(t, '0.3.0')
-  const running = exclusions.start({ ...mirror, kvExclude: ['a/', 'b/', 'c/'] })
-  await until('there is a problem', () => exclusions.problems().length > 0)
-  t.match(exclusions.problems(), [{ cause: 'a server still runs muster 0.3.0' }])
-  t.strictSame(excluded(), ['a/', 'b/'])
-  running.close()
 })

@@ -13,9 +13,9 @@ import { RecordingLog } from '../../support/recording-log.js'
 const { keyring } = testIdentity()
 
 /** Returns `ready`, or why a secured server with these changes creates no join token. */
-async function prepare(t: Test, { acl = {}, identity = {}, primaryDatacenter = 'dc1', build = '0.4.0' }) {
+async function prepare(t: Test, { acl = {}, identity = {}, primaryDatacenter = 'dc1' }) {
   const { catalog } = await openCatalog(t)
-  await catalog.execute(memberAlive({ info: serverInfo('s1', 'a', { build }), tags: {} }))
+  await catalog.execute(memberAlive({ info: serverInfo('s1', 'a'), tags: {} }))
   const deps = {
     settings: settingsWith({ primaryDatacenter, acl: { ...settingsWith().acl, enabled: true, ...acl } }),
     identity: { keyring, verifyIncoming: true, verifyOutgoing: true, ...identity },
@@ -31,13 +31,12 @@ async function prepare(t: Test, { acl = {}, identity = {}, primaryDatacenter = '
   }
 }
 
-void t.test('join tokens need ACLs, enforced encryption, current servers and local tokens', async t => {
+void t.test('join tokens need ACLs, enforced encryption and local tokens', async t => {
   t.equal(await prepare(t, {}), 'ready')
   t.match(await prepare(t, { acl: { enabled: false } }), /ACLs are disabled/)
   t.match(await prepare(t, { identity: { keyring: undefined } }), /no encryption key/)
   t.match(await prepare(t, { identity: { verifyIncoming: false } }), /rejects plaintext/)
   t.match(await prepare(t, { identity: { verifyOutgoing: false } }), /rejects plaintext/)
-  t.match(await prepare(t, { build: '0.3.0' }), /s1 has 0.3.0/)
   t.match(await prepare(t, { primaryDatacenter: 'dc0' }), /local tokens in a secondary/)
   t.equal(await prepare(t, { primaryDatacenter: 'dc0', acl: { enableTokenReplication: true } }), 'ready')
 })

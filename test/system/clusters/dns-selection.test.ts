@@ -1,6 +1,4 @@
 import t from 'tap'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { digAt } from '../../support/dig.js'
@@ -28,88 +26,80 @@ async function resolved({ address }: ClusterAgent, name: string): Promise<string
 const expect = (agent: ClusterAgent, name: string, answer: string) =>
   until(`${agent.name} answers ${name} with ${answer}`, async () => (await resolved(agent, name)) === answer)
 
-for (const release of [undefined, releases[2]])
-  t.test(
-    `client agents prefer their zone and serve critical instances, with ACLs and a server of ${release?.version ?? 'this version'}`,
-    async t => {
-      const cluster = newCluster(t)
-      const confOf = (n: number, zone: string, more: object, tokens = {}) => ({
-        'a.json': {
-          acl: { enabled: true, default_policy: 'deny', tokens: { agent: root, dns: reader, ...tokens } },
-          locality: { region: 'eu', zone },
-          services: ['web', 'cache', 'broken'].map(name => ({
-            name,
-            address: `10.0.0.${n}`,
-            token: root,
-            check: { ttl: '1h', status: name === 'broken' ? 'critical' : 'passing' },
-          })),
-          ...more,
-        },
-      })
-      const server = await cluster.add({
-        name: 'server',
-        role: 'server',
-        expect: 1,
-        conf: confOf(1, 'a', release ? {} : { dns_config: dnsConfig }, { initial_management: root }),
-        command: release && [process.execPath, await buildRelease(release)],
-      })
-      await server.start()
-      const write = (path: string, body: object, method = 'PUT') =>
-        until(
-          path,
-          async () => (await server.api(`/v1/${path}?token=${root}`, { method, body: JSON.stringify(body) })).ok,
-        )
-      await write('acl/policy', { Name: 'reader', Rules })
-      await write('acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] })
-      await write('query', { Name: 'q', Service: { Service: 'broken' } }, 'POST')
-      await write('catalog/register', {
-        Node: 'hidden',
-        Address: '10.0.0.9',
-        Service: { Service: 'broken' },
-        Check: { Name: 'c', Status: 'critical' },
-      })
-      await write('query', { Name: 'half', Service: { Service: 'half' } }, 'POST')
-      for (const [n, Status] of Object.entries({ 7: 'passing', 8: 'critical' }))
-        await write('catalog/register', {
-          Node: `n${n}`,
-          Address: `10.0.0.${n}`,
-          Service: { Service: 'half' },
-          Check: { Name: 'c', Status },
-        })
-      const client = async (n: number, zone: string): Promise<ClusterAgent> => {
-        const conf = confOf(n, zone, { dns_config: dnsConfig, retry_join: [server.address], leave_on_terminate: false })
-        return (await cluster.add({ name: `c${n}`, role: 'client', conf })).start()
-      }
-      const [a, b] = await Promise.all([client(2, 'a'), client(3, 'b')])
-
-      await expect(a, 'broken.service', '123')
-      await expect(a, 'web.service', '12')
-      await expect(b, 'web.service', '3')
-      await expect(a, 'cache.service', '2')
-      await expect(server, 'web.service', release ? '123' : '12')
-      await expect(a, 'q.query', release ? 'NXDOMAIN' : '123')
-      await expect(a, 'half.service', '78')
-      await expect(a, 'half.query', release ? '7' : '78')
-      t.match((await a.cli('explain', `-token=${root}`, 'broken')).out, '3 of 4 instances, as a last resort')
-      t.match(await (await a.api(`/v1/agent/problems?token=${root}`)).text(), 'dns-serving-critical')
-      await until('the metric counts the answers', async () =>
-        /^consul_dns_critical_answers\S* [1-9]/m.test(
-          await (await a.api(`/v1/agent/metrics?format=prometheus&token=${root}`)).text(),
-        ),
-      )
-
-      await a.put(`/v1/agent/service/maintenance/broken?enable=true&token=${root}`)
-      await expect(a, 'broken.service', '13')
-      await b.stop('SIGKILL')
-      await expect(a, 'broken.service', '1')
-
-      await server.stop('SIGKILL')
-      await a.stop('SIGTERM')
-      await a.start()
-      const answers = await Promise.all(['web', 'cache', 'broken'].map(name => resolved(a, `${name}.service`)))
-      t.strictSame(answers, ['12', '2', '1'], 'from the persisted views')
+t.test('client agents prefer their zone and serve critical instances, with ACLs', async t => {
+  const cluster = newCluster(t)
+  const confOf = (n: number, zone: string, more: object, tokens = {}) => ({
+    'a.json': {
+      acl: { enabled: true, default_policy: 'deny', tokens: { agent: root, dns: reader, ...tokens } },
+      locality: { region: 'eu', zone },
+      services: ['web', 'cache', 'broken'].map(name => ({
+        name,
+        address: `10.0.0.${n}`,
+        token: root,
+        check: { ttl: '1h', status: name === 'broken' ? 'critical' : 'passing' },
+      })),
+      ...more,
     },
+  })
+  const server = await cluster.add({
+    name: 'server',
+    role: 'server',
+    expect: 1,
+    conf: confOf(1, 'a', { dns_config: dnsConfig }, { initial_management: root }),
+  })
+  await server.start()
+  const write = (path: string, body: object, method = 'PUT') =>
+    until(path, async () => (await server.api(`/v1/${path}?token=${root}`, { method, body: JSON.stringify(body) })).ok)
+  await write('acl/policy', { Name: 'reader', Rules })
+  await write('acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] })
+  await write('query', { Name: 'q', Service: { Service: 'broken' } }, 'POST')
+  await write('catalog/register', {
+    Node: 'hidden',
+    Address: '10.0.0.9',
+    Service: { Service: 'broken' },
+    Check: { Name: 'c', Status: 'critical' },
+  })
+  await write('query', { Name: 'half', Service: { Service: 'half' } }, 'POST')
+  for (const [n, Status] of Object.entries({ 7: 'passing', 8: 'critical' }))
+    await write('catalog/register', {
+      Node: `n${n}`,
+      Address: `10.0.0.${n}`,
+      Service: { Service: 'half' },
+      Check: { Name: 'c', Status },
+    })
+  const client = async (n: number, zone: string): Promise<ClusterAgent> => {
+    const conf = confOf(n, zone, { dns_config: dnsConfig, retry_join: [server.address], leave_on_terminate: false })
+    return (await cluster.add({ name: `c${n}`, role: 'client', conf })).start()
+  }
+  const [a, b] = await Promise.all([client(2, 'a'), client(3, 'b')])
+
+  await expect(a, 'broken.service', '123')
+  await expect(a, 'web.service', '12')
+  await expect(b, 'web.service', '3')
+  await expect(a, 'cache.service', '2')
+  await expect(server, 'web.service', '12')
+  await expect(a, 'q.query', '123')
+  await expect(a, 'half.service', '78')
+  await expect(a, 'half.query', '78')
+  t.match((await a.cli('explain', `-token=${root}`, 'broken')).out, '3 of 4 instances, as a last resort')
+  t.match(await (await a.api(`/v1/agent/problems?token=${root}`)).text(), 'dns-serving-critical')
+  await until('the metric counts the answers', async () =>
+    /^consul_dns_critical_answers\S* [1-9]/m.test(
+      await (await a.api(`/v1/agent/metrics?format=prometheus&token=${root}`)).text(),
+    ),
   )
+
+  await a.put(`/v1/agent/service/maintenance/broken?enable=true&token=${root}`)
+  await expect(a, 'broken.service', '13')
+  await b.stop('SIGKILL')
+  await expect(a, 'broken.service', '1')
+
+  await server.stop('SIGKILL')
+  await a.stop('SIGTERM')
+  await a.start()
+  const answers = await Promise.all(['web', 'cache', 'broken'].map(name => resolved(a, `${name}.service`)))
+  t.strictSame(answers, ['12', '2', '1'], 'from the persisted views')
+})
 
 t.test(
   "the manual's examples of prefer and serve_critical hold through leader changes on a secured cluster",

@@ -1,6 +1,4 @@
 import t from 'tap'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { testKeys } from '../../support/identity.js'
@@ -94,44 +92,4 @@ t.test('external nodes stay healthy through leader changes of a secured cluster'
     Status === 'critical' && Output.startsWith(`checked by ${leader.name}: `)
   t.ok(await until('both HTTP checks fail', async () => (await all()).filter(isFailing).length === 2))
   await until('DNS drops the service', async () => (await client.dig('db.service.consul')).answer.length === 0)
-})
-
-t.test('a leader of release 0.2.0 serves declared nodes and retains them, and the others report it', async t => {
-  const web = await startWebServer(t)
-  const program = await buildRelease(releases[2])
-  const cluster = newCluster(t)
-  const old = await cluster.add({ name: 'old', role: 'server', expect: 3, command: [process.execPath, program] })
-  for (const name of ['s2', 's3']) await cluster.add({ name, role: 'server', expect: 3 })
-  const current = cluster.servers.slice(1) as [ClusterAgent, ClusterAgent]
-  for (const agent of cluster.agents)
-    agent.flags = [...cluster.servers.map(({ address }) => `-retry-join=${address}`), '-retry-interval=1s']
-  await Promise.all(cluster.agents.map(agent => agent.start()))
-  const lead = (server: ClusterAgent) =>
-    until(`${server.name} leads`, async () => {
-      const { Config } = await server.get<{ Config: { NodeID: string } }>('/v1/agent/self')
-      if ((await cluster.leader()) === server) return true
-      await current[0].api(`/v1/operator/raft/transfer-leader?id=${Config.NodeID}`, { method: 'POST' })
-      return false
-    })
-  const problems = async () => (await current[1].api('/v1/agent/problems')).text()
-  await lead(current[0])
-  const service = { name: 'db', check: { http: `http://127.0.0.1:${web.port}/`, interval: '1s' } }
-  for (const server of current) server.write('nodes.json', { nodes: [{ name: 'rds', address: '192.0.2.1', service }] })
-  await until('the earlier release serves it', async () => (await old.dig('db.service.consul')).answer.length === 1)
-  t.ok(await until('no check is left out', async () => !(await problems()).includes('declared-unchecked')))
-
-  await lead(old)
-  await until('the problem is reported', async () =>
-    (await problems()).includes('leader old does not run 1 declared check'),
-  )
-  // Its member reconciliation removes this node, and so shows that it has run.
-  await old.put('/v1/catalog/register', { Node: 'stray', Address: '192.0.2.2', Check: { Name: 'serfHealth' } })
-  await until('the stray node is removed', async () => (await old.get('/v1/catalog/node/stray')) === null)
-  t.match(await old.get('/v1/health/node/rds'), [{ Status: 'passing' }])
-  await old.put('/v1/catalog/deregister', { Node: 'rds' })
-  await until('the node is restored', async () => (await old.get('/v1/catalog/node/rds')) !== null)
-
-  await lead(current[0])
-  await until('it is checked again', async () => (await old.dig('db.service.consul')).answer.length === 1)
-  t.ok(await until('no check is left out', async () => !(await problems()).includes('declared-unchecked')))
 })

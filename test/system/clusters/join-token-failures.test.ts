@@ -2,8 +2,6 @@ import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { testKeys } from '../../support/identity.js'
@@ -14,7 +12,6 @@ import {
   asOperator,
   createJoinToken,
   instances,
-  quick,
   read,
   secured,
   startFirstServer,
@@ -187,31 +184,4 @@ void t.test('join tokens need ACLs and encryption', async t => {
     await server.cli('ready', '-wait=1m')
     t.match(await asOperator(server, 'join-token create'), { code: 1, out: /^$/, err })
   }
-})
-
-void t.test('a cluster of 0.3.0 rejects join tokens until its last server is upgraded', async t => {
-  const cluster = newCluster(t)
-  const command = [process.execPath, await buildRelease(releases[3])] as const
-  for (const name of ['s1', 's2', 's3']) await cluster.add({ name, role: 'server', expect: 3, command })
-  const { servers } = cluster
-  const [first] = servers
-  if (first === undefined) throw new Error('no server')
-  for (const server of servers)
-    server.write('a.json', { ...quick, ...secured, retry_join: servers.map(({ address }) => address) })
-  await Promise.all(servers.map(server => server.start()))
-  const machine = await (await addMachine(cluster, 'new')).start()
-  const declared = (await machine.cli('join-token', 'generate', testKeys.one)).out.trim()
-  t.match(await machine.cli('join', '-wait=1s', declared, first.address), { code: 1, err: /upgrade all servers/ })
-
-  for (const server of servers) {
-    await until('the servers are healthy', () => read(first, '/v1/operator/autopilot/health'))
-    if (server !== first) t.match(await asOperator(first, 'join-token create'), { code: 1, err: /finish the upgrade/ })
-    await server.stop()
-    server.command = undefined
-    await server.start()
-    await server.cli('ready', '-wait=1m')
-  }
-  const token = await until('a token is created', () => createJoinToken(first))
-  t.match(await machine.cli('join', token), { code: 0 })
-  await waitForInstances(first, 'new')
 })

@@ -2,8 +2,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { buildRelease } from '../../compat/build-release.js'
-import { releases } from '../../compat/releases.js'
 import { program } from '../../support/agent-process.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
@@ -130,30 +128,4 @@ t.test('the local credential in a cluster', async t => {
     await operate(t, alone, 'db')
     t.match(await problemsOf(alone), /^\[/)
   })
-})
-
-t.test('the CLI and the agent each work with the other of 0.3.0', async t => {
-  const previous = await buildRelease(releases[3])
-  const cluster = newCluster(t)
-  const conf = { 'a.json': serverSettings, 'db.json': service('db') }
-  const agent = await cluster.add({
-    name: 's1',
-    role: 'server',
-    expect: 1,
-    conf,
-    command: [process.execPath, previous],
-  })
-  await agent.start()
-  await until('the token works', async () => (await cli(agent, 'reload', `-token=${management}`)).code === 0)
-  t.match(await cli(agent, 'reload'), { code: 1, err: /403 \(Permission denied/ })
-  t.match(await cli(agent, 'checks'), { code: 0, err: /^Nothing is shown: a request without a token lacks/ })
-
-  await agent.stop()
-  agent.command = undefined
-  await agent.start()
-  const previousCli = (...args: readonly string[]) =>
-    run(process.execPath, [previous, ...args], { env: { MUSTER_HTTP_ADDR: agent.url } })
-  await until('the token works', async () => (await previousCli('reload', `-token=${management}`)).code === 0)
-  t.match(await previousCli('services', 'list', `-token=${management}`), { code: 0, out: /db/ })
-  t.match(await previousCli('reload'), { code: 1, err: /403/ })
 })
