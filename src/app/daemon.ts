@@ -12,7 +12,7 @@ import { AgentTokens } from './acl/agent-tokens.js'
 import { openTokenAudit } from './open-token-audit.js'
 import { retainName } from './acl/retain-name.js'
 import { maskOwnKeys } from './mask-own-keys.js'
-import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
+import { openAgentRpc } from './cluster/agent-rpc.js'
 import { AgentCertificates } from './cluster/certificates.js'
 import { clientRole } from './roles/client-role.js'
 import { Closers } from './startup/closers.js'
@@ -298,7 +298,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     role.mirror?.update(next)
     role.changeLog?.update(next)
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
-    rpc.server.setConnectionLimit(connectionsPerClient(next))
+    rpc.server.setConnectionLimit(next.cluster.rpcMaxConnsPerClient)
   })
   agent.onReload(({ cause, isDelayed, needsRestart }, scope) => {
     if (cause !== 'file') reloadSystemCas()

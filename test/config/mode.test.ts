@@ -357,7 +357,7 @@ t.test("cluster settings have Consul's defaults and can be overridden", t => {
     disableCoordinates: false,
     disableRemoteExec: true,
     discoveryMaxStale: 0,
-    rpcMaxConnsPerClient: 100,
+    rpcMaxConnsPerClient: 2000,
     autopilot: {
       cleanupDeadServers: true,
       lastContactThreshold: 200,

@@ -32,6 +32,7 @@ const sources: Readonly<Record<string, string>> = {
   'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
   'Checks that are listed for each of the problems `advisory-failing`, `alias-unreadable` and `check-retained`':
     'app/problems/check-problems maxListedChecks',
+  'Outdated agents that are listed as separate problems': 'app/problems/outdated-problems maxNamed',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',

@@ -12,7 +12,6 @@ import {
   ClusterGuard,
   createRpcClient,
   createRpcServer,
-  streamsPerConnection,
   type RpcAuthorizer,
   type RpcClient,
   type RpcServer,
@@ -143,10 +142,6 @@ function openClients(
   }
 }
 
-/** Maximum connections from one address to each cluster port; 0 means unlimited. */
-export const connectionsPerClient = ({ cluster }: Settings): number =>
-  cluster.rpcMaxConnsPerClient * streamsPerConnection
-
 async function listen(
   settings: Settings,
   { clock, log, metrics, closers, identity }: AgentRpcDeps,
@@ -170,7 +165,7 @@ async function listen(
       port: bindPorts && settings.server ? ports.serfWan : -1,
       allowed: cluster.wanAllowedCidrs,
     },
-    connectionsPerClient: connectionsPerClient(settings),
+    connectionsPerClient: cluster.rpcMaxConnsPerClient,
     authorizer: access,
     onRejected: (reason, caller) => {
       rejections.set(reason.code, joinFailureOf(reason, `rejected the agent at ${caller}`))

@@ -61,7 +61,7 @@ export class ClusterPort {
       },
     ))
     containExceptions(server, deps.onException)
-    const { admit } = new ConnectionLimit(networks(listen.allowed), deps.connectionsPerClient)
+    const { admit } = new ConnectionLimit(networks(listen.allowed), deps.connectionsPerClient, deps.onRejected)
     // Only servers communicate across datacenters.
     const trusted = name === 'wan' ? 'remote-servers' : 'agents'
     this.#acceptor =

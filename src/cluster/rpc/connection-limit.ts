@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { MusterError } from '../../lib/errors.js'
 import type { Networks } from '../../lib/net/networks.js'
 import { peerAddress } from '../../lib/net/listen.js'
 
@@ -6,15 +7,19 @@ import { peerAddress } from '../../lib/net/listen.js'
 export class ConnectionLimit {
   readonly #allowed: Networks | undefined
   readonly #perClient: () => number
+  readonly #onExceeded: (reason: MusterError, caller: string) => void
   readonly #counts = new Map<string, number>()
-  /** Connections rejected since startup. */
-  rejected = 0
 
   /**
    * @param allowed undefined allows all addresses
    * @param perClient called for each connection; 0 or less means unlimited
    */
-  constructor(allowed: Networks | undefined, perClient: () => number) {
+  constructor(
+    allowed: Networks | undefined,
+    perClient: () => number,
+    onExceeded: (reason: MusterError, caller: string) => void,
+  ) {
+    this.#onExceeded = onExceeded
     this.#allowed = allowed
     this.#perClient = perClient
   }
@@ -23,8 +28,9 @@ export class ConnectionLimit {
     const address = peerAddress(socket) ?? ''
     const count = this.#counts.get(address) ?? 0
     const max = this.#perClient()
-    if (this.#allowed?.has(address) === false || (max > 0 && count >= max)) {
-      this.rejected++
+    const isOverLimit = max > 0 && count >= max
+    if (isOverLimit) this.#onExceeded(tooManyConnections(max), address)
+    if (isOverLimit || this.#allowed?.has(address) === false) {
       socket.on('error', () => {
         socket.destroy()
       })
@@ -39,3 +45,8 @@ export class ConnectionLimit {
     })
   }
 }
+
+const tooManyConnections = (max: number): MusterError =>
+  new MusterError('CLUSTER_CONNECTION_LIMIT', `its address already has ${max} connections`, {
+    hint: 'raise limits.rpc_max_conns_per_client to three times the number of agents behind that address',
+  })

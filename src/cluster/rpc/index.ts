@@ -17,7 +17,7 @@ export type {
   RpcServer,
   RpcSink,
 } from './types.js'
-export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
+export { createRpcServer, type RpcServerOptions } from './server.js'
 export { ClusterGuard } from './cluster-guard.js'
 export { pinAddress } from './pinned-address.js'
 export { createRpcClient } from './client.js'

@@ -50,9 +50,6 @@ export interface RpcServerOptions {
   readonly clock: Clock
 }
 
-/** Consul's connection limits are multiplied by this, since an earlier release needs a connection for each request. */
-export const streamsPerConnection = 20
-
 /** The percentage of the JavaScript heap that the open requests of other agents may take. */
 const requestHeapPercent = 50
 

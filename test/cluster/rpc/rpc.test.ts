@@ -221,9 +221,10 @@ void t.test('an RPC handler is notified when its caller disconnects', async t =>
 })
 
 void t.test('the cluster ports accept only allowed networks, and limit the connections per address', async t => {
+  const log = new RecordingLog()
   const { lan, wan, server } = await open(
     t,
-    { wan: { ...loopback, allowed: ['10.0.0.0/8'] }, connectionsPerClient: 3 },
+    { wan: { ...loopback, allowed: ['10.0.0.0/8'] }, connectionsPerClient: 3, log },
     server => {
       server.handle('test/both', { ...noRequirements, wan: true }, () => Promise.resolve('both'))
     },
@@ -240,6 +241,7 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
         cut++
       })
   await until('connections above the limit are closed', () => cut >= 2)
+  t.match(log.lines.at(-1), { level: 'warn', fields: { remedy: /raise limits.rpc_max_conns_per_client/ } })
   server.setConnectionLimit(0)
   const another = net.connect(Number(lan.split(':')[1]), '127.0.0.1')
   another.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n')
