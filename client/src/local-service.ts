@@ -11,7 +11,7 @@ import { pause } from './pause.js'
 import type { Warn } from './retries.js'
 import { serviceJson, type ServiceDefinition, type ServiceJson } from './service-definition.js'
 
-/** The value is `OWNER.DIGEST.PHASE`. The client of 0.5.0 writes only an owner, and compares the whole value. */
+/** The value is `OWNER.DIGEST.PHASE`. */
 const ownerKey = 'muster-registration'
 type Phase = 'alone' | 'shared' | 'leaving'
 

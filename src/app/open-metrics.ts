@@ -1,7 +1,6 @@
 import os from 'node:os'
 import type { Clock } from '../lib/async/clock.js'
 import { parseHostPort } from '../lib/net/host-port.js'
-import { registerReaderMetric } from '../compat/reader-metric.js'
 import { statsdPort, type Settings } from '../config/index.js'
 import {
   createMetrics,
@@ -48,7 +47,6 @@ export function openMetrics(settings: Settings, { clock, log, closers, sharesPro
     metrics.close()
     for (const sink of sinks) sink.close()
   })
-  registerReaderMetric(metrics, settings)
   return metrics
 }
 

@@ -25,7 +25,6 @@ const names: readonly (readonly [string, string])[] = [
   ['log.syslog', 'enable_syslog'],
   ['log.syslogFacility', 'syslog_facility'],
   ['leaveDrainTime', 'performance.leave_drain_time'],
-  ['readers', 'performance.readers'],
   ['cluster.lanBind', 'serf_lan'],
   ['cluster.wanBind', 'serf_wan'],
   ['cluster.lanAllowedCidrs', 'serf_lan_allowed_cidrs'],

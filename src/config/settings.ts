@@ -193,8 +193,6 @@ export interface Settings {
   readonly restartGrace: Duration
   readonly leaveAfterRestartGrace: boolean
   readonly leaveDrainTime: Duration
-  /** Accepted for compatibility; has no effect. */
-  readonly readers: number
   readonly translateWanAddrs: boolean
   readonly log: {
     readonly level: 'trace' | 'debug' | 'info' | 'warn' | 'error'

@@ -86,7 +86,6 @@ export const texts = {
     axis: ['24 h ago', '12 h ago', 'now'],
     unavailable: 'The past is unknown, because the change log is not available.',
     truncated: 'The service has too many changes to load, so the earlier hours are unknown.',
-    oldServer: 'The server is older than 0.7.0, so the bars have no deployments, and more of the past is unknown.',
   },
   sync: {
     denied: (kind: string, id: string, permission: string) =>

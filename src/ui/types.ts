@@ -14,8 +14,7 @@ export interface ServiceSummary {
   readonly Nodes: readonly string[]
   readonly ExternalSources: readonly string[]
   readonly InstanceCount: number
-  /** Servers before 0.5.0 count only checks. */
-  readonly Instances?: Readonly<Record<'Healthy' | 'Passing' | 'Warning' | 'Critical' | 'Maintenance', number>>
+  readonly Instances: Readonly<Record<'Healthy' | 'Passing' | 'Warning' | 'Critical' | 'Maintenance', number>>
   readonly ChecksPassing: number
   readonly ChecksWarning: number
   readonly ChecksCritical: number
@@ -205,8 +204,7 @@ export interface FleetJson {
   readonly Summary: Readonly<Record<string, string>>
   readonly Servers: { readonly Unhealthy: readonly { readonly Node: string; readonly Status: string }[] }
   readonly Agents: { readonly Unknown: readonly AgentGroupJson[] }
-  /** Absent if the server runs 0.5.0. */
-  readonly Revisions?: readonly {
+  readonly Revisions: readonly {
     readonly Revision: string
     readonly Directory: string
     readonly Nodes: readonly string[]

@@ -101,7 +101,7 @@ t.test('a search that did not finish does not claim that nothing matches', async
 
 t.test('an agent without a change log is named as the reason', async t => {
   const { port } = await startApiStub(t, {})
-  t.match(await commandLine(['changes'], { port }), { code: 1, err: /has no change log\n.*0\.4\.0/ })
+  t.match(await commandLine(['changes'], { port }), { code: 1, err: /has no change log\n.*-http-addr/ })
 })
 
 t.test('explain shows the change that excludes an instance from DNS, and otherwise the latest', async t => {

@@ -8,7 +8,14 @@ const instanceOn = (node: string, checks = [{ CheckID: 'serfHealth' }]) => ({ no
 /** Returns the reports by node, and the queries that were sent. */
 async function read(instances: readonly object[], status: number, fleet: object = {}, Datacenter = '') {
   const queries: ApiQuery[] = []
-  const body = JSON.stringify({ Agents: { Unknown: [] }, Problems: [], Truncated: false, ...fleet })
+  const body = JSON.stringify({
+    Agents: { Unknown: [] },
+    Problems: [],
+    Revisions: [],
+    Unverified: [],
+    Truncated: false,
+    ...fleet,
+  })
   const request = (_method: string, _path: string, query: ApiQuery) => {
     queries.push(query)
     return status === 0 ? Promise.reject(new Error('unreachable')) : Promise.resolve({ status, headers: {}, body })
@@ -37,7 +44,8 @@ t.test('a node gets only its own report, even if its name is a pattern that matc
 
 t.test('the problems are unknown if the status is unavailable or cut off', async t => {
   for (const [status, fleet, Unknown] of [
-    [404, {}, 'the agent or its server is older than 0.5.0'],
+    [404, {}, 'the agent or its server cannot show the status of the fleet'],
+    [200, { Unverified: undefined }, 'the agent or its server cannot show the status of the fleet'],
     [0, {}, 'unreachable'],
     [200, { Truncated: true }, 'there are too many to list'],
   ] as const)

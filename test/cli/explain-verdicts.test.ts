@@ -1,8 +1,6 @@
-import http from 'node:http'
-import type { AddressInfo } from 'node:net'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import type { DnsExplanation } from '../../src/cli/explain/explanation.js'
-import { startAgent, type AgentProcess } from '../support/agent-process.js'
+import { startAgent } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 import fc from '../support/fast-check.js'
 import { propertyRuns } from '../support/property-runs.js'
@@ -14,28 +12,6 @@ const rules = {
   reader: 'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }',
   narrow: 'service "db" { policy = "read" } node "open" { policy = "read" }',
   operator: 'agent_prefix "" { policy = "read" }',
-}
-
-/** Forwards to the agent, but returns 404 for /v1/agent/dns/verdict, as earlier releases do. */
-async function asOlderAgent(t: Test, agent: AgentProcess): Promise<number> {
-  const server = http.createServer((request, response) => {
-    const { method, url: path = '', headers } = request
-    if (path.startsWith('/v1/agent/dns/verdict')) response.writeHead(404).end()
-    else
-      request.pipe(
-        http.request({ host: '127.0.0.1', port: agent.http, method, path, headers }, upstreamResponse => {
-          upstreamResponse.pipe(response.writeHead(upstreamResponse.statusCode ?? 500, upstreamResponse.headers))
-        }),
-      )
-  })
-  await new Promise<void>(resolve => {
-    server.listen(0, '127.0.0.1', resolve)
-  })
-  t.teardown(() => {
-    server.close()
-    server.closeAllConnections()
-  })
-  return (server.address() as AddressInfo).port
 }
 
 const instance = fc.record({
@@ -76,7 +52,6 @@ const names = [...Object.keys(shortNames), ...fullNames]
 t.test('muster explain agrees with dig on whether a DNS name resolves', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: tokens.root, agent: tokens.root } }
   const agent = await startAgent(t, { dev: true, conf: { 'agent.json': { acl, alt_domain: 'alt.test' } } })
-  const older = await asOlderAgent(t, agent)
   const write = async (path: string, body: unknown, method = 'PUT'): Promise<void> => {
     const response = await agent.api(`/v1/${path}?token=${tokens.root}`, { method, body: JSON.stringify(body) })
     if (!response.ok) throw new Error(`${path}: ${await response.text()}`)
@@ -102,8 +77,8 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
     const queries = (name.endsWith('.arpa') ? ['PTR'] : ['A', 'AAAA', 'SRV']).flatMap(type => [name, type])
     return (await run('dig', ['@127.0.0.1', '-p', String(agent.dns), '+short', '+time=30', ...queries])).out !== ''
   }
-  const explain = (name: string, token: string, port = agent.http, ...flags: string[]) =>
-    commandLine(['explain', `-token=${token}`, ...flags, name], { port })
+  const explain = (name: string, token: string, ...flags: string[]) =>
+    commandLine(['explain', `-token=${token}`, ...flags, name], { port: agent.http })
 
   await t.test(
     'muster explain exits with 0 exactly when dig gets records, for random catalogs, names and ACL tokens',
@@ -116,8 +91,8 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
         async (instances, token, name) => {
           await register(instances, token)
           const expected = (await resolves(name)) ? 0 : 2
-          const check = async (caller: keyof typeof tokens, port: number, mustKnow: boolean): Promise<void> => {
-            const { code, out, err } = await explain(name, tokens[caller], port, '-format=json')
+          const check = async (caller: keyof typeof tokens, mustKnow: boolean): Promise<void> => {
+            const { code, out, err } = await explain(name, tokens[caller], '-format=json')
             const { InDNS, Instances } = JSON.parse(out) as DnsExplanation
             const isRight = code === expected || (!mustKnow && code === 1 && InDNS === null)
             const isConsistent = code !== 2 || Instances.every(one => one.InDNS === false && one.Reasons.length > 0)
@@ -126,10 +101,8 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
               throw new Error(`${caller} got ${code}, not ${expected}: ${out}${err}`)
           }
           await Promise.all([
-            ...(['root', 'reader'] as const).map(caller => check(caller, agent.http, true)),
-            ...(['narrow', 'operator', 'anonymous'] as const).map(caller => check(caller, agent.http, false)),
-            check('root', older, !/\\|arpa|example/.test(name)),
-            check('reader', older, false),
+            ...(['root', 'reader'] as const).map(caller => check(caller, true)),
+            ...(['narrow', 'operator', 'anonymous'] as const).map(caller => check(caller, false)),
           ])
         },
       )
@@ -169,11 +142,8 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
       [one({ Tags: ['primary'] }), one(), one({ Address: 'http://192.0.2.7/x', node: 'secret' })],
       tokens.reader,
     )
-    for (const port of [agent.http, older]) {
-      t.match(await explain('db', tokens.root, port), { code: 0, out: /^\S+ is in DNS: 2 of 3/ })
-      t.match(await explain('primary.db', tokens.root, port), { code: 0, out: /^\S+ is in DNS: 1 of 3/ })
-    }
-    t.match(await explain('db', tokens.reader, older), { code: 1, out: /unknown.*too old[^]*open-0 .* may be in DNS/ })
+    t.match(await explain('db', tokens.root), { code: 0, out: /^\S+ is in DNS: 2 of 3/ })
+    t.match(await explain('primary.db', tokens.root), { code: 0, out: /^\S+ is in DNS: 1 of 3/ })
   })
 
   await t.test('/v1/agent/dns/verdict does not reveal the existence of names that the token may not read', async t => {

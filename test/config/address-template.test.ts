@@ -93,7 +93,7 @@ const texts: readonly (readonly [template: string, text: string])[] = [
   ],
   ['{{ or (GetInterfaceIP "eth9") GetPrivateIP }}', '10.1.2.3'],
   ['{{ with $all := GetAllInterfaces | include "size" 32 }}{{ attr "name" $all }}{{ end }}', 'tun0'],
-  ['{{ GetAllInterfaces | include "address" "^100\\." | attr "name" }}', 'tun0'],
+  ['{{ GetAllInterfaces | include "address" "^100\\\\." | attr "name" }}', 'tun0'],
 ]
 
 t.test('go-sockaddr address templates expand to the addresses of the matching interfaces', t => {
@@ -104,6 +104,7 @@ t.test('go-sockaddr address templates expand to the addresses of the matching in
 const invalidTemplates: readonly (readonly [template: string, expectedError: RegExp])[] = [
   ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; Did you mean "GetPrivateIPs?"\?/],
   ['{{ range . }}', /this range is not closed/],
+  ['{{ GetAllInterfaces | include "address" "^100\\." }}', /invalid escape sequence \\\.; double the backslash/],
   ['{{ }}', /expected a value/],
   ['{{ GetAllInterfaces }}', /prints interfaces instead of a string; add \| attr `address`/],
   ['{{ attr "address" }}', /attr: expected 2 arguments, found 1/],

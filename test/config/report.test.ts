@@ -108,12 +108,6 @@ t.test('the text validation report masks secrets in the source line without shif
 
 t.test('the json validation report lists all errors and warnings, with their counts', t => {
   t.strictSame(JSON.parse(report('json', input)), {
-    valid: false,
-    errors: 3,
-    warnings: 1,
-    files: 3,
-    summary: '3 errors, 1 warning in 3 files',
-    diagnostics,
     Valid: false,
     Errors: 3,
     Warnings: 1,

@@ -269,7 +269,6 @@ t.test('every agent setting, with listed exceptions, has a config key that is no
   for (const { key } of keys) {
     if (
       [
-        'performance.readers',
         'ports.grpc',
         'enable_syslog',
         'syslog_facility',

@@ -140,7 +140,6 @@ t.test('the time that a response does not cover is unknown', async t => {
   for (const [title, response, expected] of [
     ['expired', { ...complete, Changes, RetainedSince: at(6) }, 'unknown 6, critical 9, passing 24'],
     ['cut off by the limit', { ...complete, Changes, Truncated: true }, 'unknown 9, passing 24'],
-    ['a server before 0.7.0', { Changes, Truncated: false, Unresponsive: [] }, 'unknown 9, passing 24'],
     ['unreadable', undefined, 'unknown 24'],
   ] as const)
     t.equal(segmentsOf(response, current('passing'), 24), expected, title)

@@ -41,7 +41,6 @@ const notes = {
   'config.revision': 'A directory without a [revision](reloading.md#revisions) has no series.',
   'sync.denied': 'One series for each [denied entry](access-control.md#denied-syncs).',
   'change_log.dropped': onServers,
-  'readers.serving': 'Only with `performance.readers`.',
   'catalog.checks': sameOnServers,
   'catalog.service_instances': onServers,
   'catalog.service_healthy_instances': `These have no critical check, or with \`dns_config.only_passing\` only passing checks. It stays at 0 for an hour after the last instance has left with its node. ${onServers}`,

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { rejectsBoundNode } from '../../compat/unbound-releases.js'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
@@ -87,23 +86,16 @@ function describeLimit({ ServiceIdentities }: Links): string {
 /** The fields of a token that bind it to a node. */
 export type ApiBinding = Required<Pick<ApiToken, 'BoundNode' | 'BoundDatacenter'>>
 
-/** Creates a token that is bound to a node. It is unbound if the server is too old for that. */
-export async function createAgentToken(
+/** Creates a token that is bound to a node. */
+export const createAgentToken = (
   client: ApiClient,
   { description, links }: AgentTokenSpec,
   binding: ApiBinding,
-): Promise<ApiToken> {
-  const token = { Description: description, ...links }
-  const body = Buffer.from(JSON.stringify({ ...token, ...binding }))
-  const response = await client.request('PUT', '/v1/acl/token', {}, body)
-  if (rejectsBoundNode(response)) return putObject<ApiToken>(client, '/v1/acl/token', token)
-  if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as ApiToken
-}
+): Promise<ApiToken> => putObject(client, '/v1/acl/token', { Description: description, ...links, ...binding })
 
 export const unboundWarning = (node: string): string =>
   `the tokens of ${node} are not bound to it, so they can change the services of other nodes. `
-  + `Once all servers run 0.4.0 or later, run: muster acl agent-tokens -node=${node} -bind`
+  + `To bind them, run: muster acl agent-tokens -node=${node} -bind`
 
 /** Returns a policy equivalent to a node identity, for a name that identities reject, such as one with dots. */
 function nodePolicy(node: string, datacenter: string): PolicySpec {

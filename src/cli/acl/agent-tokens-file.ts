@@ -1,14 +1,12 @@
-import { rejectsBoundNode } from '../../compat/unbound-releases.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import {
   addedLine,
   agentIdentity,
   createAgentToken,
   prepareAgentTokens,
   type AgentTokenSpec,
-  type ApiBinding,
 } from './agent-token-specs.js'
-import { deleteObject } from './api.js'
+import { deleteObject, putObject } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import type { ApiToken } from './objects.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'
@@ -54,7 +52,8 @@ export async function agentTokensFile(
     tokens[spec.kind] = token.SecretID
   }
   const unbound = retained.filter(token => token.BoundNode === undefined)
-  if (bind) for (const token of unbound) await bindToken(client, token, binding)
+  if (bind)
+    for (const token of unbound) await putObject(client, `/v1/acl/token/${token.AccessorID}`, { ...token, ...binding })
   for (const { AccessorID } of replaced) await deleteObject(client, `/v1/acl/token/${AccessorID}`)
   return {
     file: `${JSON.stringify({ acl: { tokens } }, undefined, 2)}\n`,
@@ -65,11 +64,3 @@ export async function agentTokensFile(
 
 const readToken = (client: ApiClient, { AccessorID }: ApiToken): Promise<ApiToken> =>
   client.get<ApiToken>(`/v1/acl/token/${AccessorID}`)
-
-async function bindToken(client: ApiClient, token: ApiToken, binding: ApiBinding): Promise<void> {
-  const body = Buffer.from(JSON.stringify({ ...token, ...binding }))
-  const response = await client.request('PUT', `/v1/acl/token/${token.AccessorID}`, {}, body)
-  if (rejectsBoundNode(response))
-    throw aclCommandError('A server of 0.3.0 or earlier cannot bind tokens', 'upgrade all servers, and repeat this')
-  if (response.status !== 200) throw unexpected(response)
-}

@@ -1,5 +1,4 @@
 import { errorMessage } from '../../lib/errors.js'
-import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import {
@@ -7,7 +6,6 @@ import {
   agentIdentity,
   createAgentToken,
   prepareAgentTokens,
-  unboundWarning,
   type AgentTokenSpec,
 } from './agent-token-specs.js'
 import type { ApiToken } from './objects.js'
@@ -29,22 +27,20 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
   const agent = await agentIdentity(client)
   const { node, datacenter } = agent
   const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
-  const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
   const lines = [`Tokens that the agent ${node} now uses itself, and retains across restarts:`]
   let isComplete = true
   const warnings = new Set<string>()
   const replaced: ApiToken[] = []
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
-  const previous = inheritance(existing, agent, allServices, unmarked)
+  const previous = inheritance(existing, agent, allServices)
   for (const spec of await prepareAgentTokens(client, node, datacenter, previous)) {
     const token = await createAgentToken(client, spec, binding)
-    if (token.BoundNode === undefined) warnings.add(unboundWarning(node))
     const { line, isSet, warning } = await provisionToken(client, spec, token)
     lines.push(line)
     if (isSet && spec.added.length > 0) lines.push(`      ${addedLine(spec)}`)
     isComplete &&= isSet
     if (warning !== undefined) warnings.add(warning)
-    if (isSet) replaced.push(...previousTokens(existing, spec.kind, agent), ...unmarked[spec.kind])
+    if (isSet) replaced.push(...previousTokens(existing, spec.kind, agent))
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
   for (const token of replaced) lines.push(await deleteReplaced(client, token))

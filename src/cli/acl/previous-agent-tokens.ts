@@ -28,16 +28,10 @@ export function previousTokens(
 /**
  * Returns what the new tokens of a node take over.
  * @param allServices lifts a limit to some services
- * @param older further tokens that are replaced, by kind
  */
-export function inheritance(
-  all: readonly ApiToken[],
-  agent: AgentNode,
-  allServices: boolean,
-  older?: Readonly<Record<AgentTokenKind, readonly ApiToken[]>>,
-): PreviousTokens {
+export function inheritance(all: readonly ApiToken[], agent: AgentNode, allServices: boolean): PreviousTokens {
   const replaced = (kind: AgentTokenKind): Links | undefined => {
-    const token = originalToken(previousTokens(all, kind, agent, sameName)) ?? originalToken(older?.[kind] ?? [])
+    const token = originalToken(previousTokens(all, kind, agent, sameName))
     return allServices && kind === 'config_file_service_registration' ? { ...token, ServiceIdentities: null } : token
   }
   return { limit: allServices ? undefined : serviceLimit(all, agent), replaced }

@@ -9,7 +9,7 @@ import type { Io } from '../output/io.js'
 
 const pollMs = 100
 const probeTimeoutMs = 1000
-/** An agent of an earlier release responds before `performance.leave_drain_time`, whose default is far less. */
+/** Consul responds before `performance.leave_drain_time`, whose default is far less. */
 const maxWaitMs = 30_000
 
 /**

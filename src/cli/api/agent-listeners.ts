@@ -3,7 +3,7 @@ import type { ApiClient } from './client.js'
 
 /** The part of `/v1/agent/self` that lists an agent's listen addresses. */
 export interface AgentListeners {
-  /** Consul, and muster 0.4.0 and earlier, lack `HasClusterPort`. */
+  /** Consul lacks `HasClusterPort`. */
   readonly Config?: { readonly HasClusterPort?: boolean }
   readonly Member?: { readonly Addr: string; readonly Port: number } | null
   readonly DebugConfig?: { readonly DNSAddrs?: readonly string[]; readonly DNSDomain?: string }

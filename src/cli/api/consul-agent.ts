@@ -1,4 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
+import { previousRelease } from '../../version.js'
 import type { ApiClient } from './client.js'
 
 /** The part of `/v1/agent/self` that distinguishes Consul from muster. */
@@ -25,7 +26,7 @@ export async function unsupportedCommand(client: ApiClient, command: string): Pr
     'CLI_UNSUPPORTED',
     `the agent at ${client.endpoint} does not support "muster ${command}": it is ${found}`,
     {
-      hint: 'run muster 0.5.0 or later there, or set -http-addr to the address of such an agent',
+      hint: `run muster ${previousRelease} or later there, or set -http-addr to the address of such an agent`,
     },
   )
 }

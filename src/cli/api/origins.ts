@@ -1,4 +1,3 @@
-import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { unexpected, type ApiClient, type ApiQuery } from './client.js'
 
 interface DeclaredList {
@@ -7,7 +6,7 @@ interface DeclaredList {
 }
 
 /**
- * Returns the positions at which the servers' files declare objects, by ID. Consul and earlier releases declare none.
+ * Returns the positions at which the servers' files declare objects, by ID. Consul declares none.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function readOrigins(
@@ -18,7 +17,7 @@ export async function readOrigins(
   const origins = new Map<string, string>()
   for (let after: string | undefined; ;) {
     const response = await client.request('GET', `/v1/declared/${type}`, { ...query, after })
-    if (response.status === 404 || isUnknownToOlderServer(response)) return origins
+    if (response.status === 404) return origins
     if (response.status !== 200) throw unexpected(response)
     const { Objects, More } = JSON.parse(response.body) as DeclaredList
     for (const { ID, Origin } of Objects) origins.set(ID, Origin)

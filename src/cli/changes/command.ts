@@ -1,4 +1,3 @@
-import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
@@ -104,9 +103,9 @@ function noChanges(flags: ParsedFlags, { Unresponsive }: ChangeReport): string {
 
 async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSignal) {
   const response = await client.request('GET', '/v1/changes', query, undefined, signal)
-  if (response.status === 404 || isUnknownToOlderServer(response))
-    throw new MusterError('CLI_ANSWER', 'the agent or its server has no change log', {
-      hint: 'the change log requires muster 0.4.0 or later on both the agent and its server',
+  if (response.status === 404)
+    throw new MusterError('CLI_ANSWER', 'the agent has no change log', {
+      hint: 'set -http-addr to the address of a muster agent',
     })
   if (response.status !== 200) throw unexpected(response)
   return { report: JSON.parse(response.body) as ChangeReport, hidden: whyHidden(response) }

@@ -79,7 +79,7 @@ async function requestUntilDecided(
 function failureOf(response: AgentResponse): MusterError {
   if (response.status === 404)
     return new MusterError('CLI_ANSWER', 'this agent does not support join tokens', {
-      hint: 'it must be muster 0.4.0 or later; restart it after an upgrade',
+      hint: 'it is an earlier release or Consul; restart it with this version of muster',
     })
   const { hint } = unexpected(response)
   const message = `the agent has not joined: ${printable(response.body.trim())}`

@@ -1,3 +1,4 @@
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import { orNone } from '../../lib/text/or-none.js'
 import { printable } from '../../lib/text/printable.js'
 import { styled } from '../output/style.js'
@@ -96,3 +97,6 @@ export function changeSummary({ Changes }: ChangeReport): string {
 }
 
 const formatValue = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
+
+/** Whether a response is a plan or a reload report, and not other JSON, such as the error of a proxy. */
+export const isChangeReport = (body: unknown): body is ChangeReport => 'Outcome' in fieldsOf(body)

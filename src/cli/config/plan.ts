@@ -1,10 +1,16 @@
-import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, selectsOne, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
-import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport, type OnHosts } from './changes.js'
+import {
+  changeLines,
+  changeSummary,
+  hiddenChangesNote,
+  isChangeReport,
+  type ChangeReport,
+  type OnHosts,
+} from './changes.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -52,7 +58,7 @@ interface TemplatePreviewRow {
 }
 
 interface ReloadPlanResponse extends ChangeReport {
-  /** Absent in the response of an earlier release. */
+  /** Absent in the plan of two directories. */
   readonly Templates?: readonly TemplatePreviewRow[]
 }
 
@@ -77,7 +83,7 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const hasPaths = flags.positional.length > 0 || layoutFlags.some(({ name }) => flags.values.has(name))
-    const report = fromAnyRelease(await (hasPaths ? planOfPaths : planOfAgent)(flags, io))
+    const report = await (hasPaths ? planOfPaths : planOfAgent)(flags, io)
     const hasErrors = report.Diagnostics.some(({ Severity }) => Severity === 'error')
     if (report.Stages !== undefined) {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
@@ -107,7 +113,8 @@ export const command: CliCommand = {
 
 async function planOfAgent(flags: ParsedFlags, io: Io): Promise<ReloadPlanResponse> {
   const client = await ApiClient.connect(flags, io)
-  const report = await getMusterOnly<ReloadPlanResponse>(client, '/v1/agent/plan', 'reload plan')
+  const report = await getMusterOnly<unknown>(client, '/v1/agent/plan', 'reload plan')
+  if (!isChangeReport(report)) throw new MusterError('CLI_ANSWER', 'the response is not a plan')
   if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
     throw new MusterError(
       'CLI_NOT_EXPANDED',

@@ -1,7 +1,7 @@
-import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { grouped } from '../../lib/data/grouped.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
-import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport } from './changes.js'
+import { changeLines, changeSummary, hiddenChangesNote, isChangeReport, type ChangeReport } from './changes.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { localTime } from '../changes/local-time.js'
@@ -33,8 +33,8 @@ export const command: CliCommand = {
       else io.out('Configuration reload triggered\n')
       return 0
     }
-    const report = parse(body)
-    if (report === undefined) {
+    const report = tryParseJson(body)
+    if (!isChangeReport(report)) {
       const { code, message, hint } = unexpected(response)
       throw new MusterError(code, `Error reloading: ${message}`, hint === undefined ? {} : { hint })
     }
@@ -89,12 +89,4 @@ function alreadyAppliedLines(report: ChangeReport, color: boolean): string {
     && report.Changes.length + report.Settings.length === 0
   const tail = sections.length > 0 && isNothingNew ? ['The files have not changed since then.\n'] : []
   return [...sections, ...tail].join('')
-}
-
-function parse(body: string): ChangeReport | undefined {
-  try {
-    return fromAnyRelease(JSON.parse(body) as ChangeReport)
-  } catch {
-    return undefined
-  }
 }

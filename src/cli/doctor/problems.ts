@@ -71,7 +71,7 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   const { status, body } = await requestProblems(context.client)
   const problems = status === 200 ? tryParseJson(body) : undefined
   const sources = await examineSources(context)
-  // An older agent has no list, and a token without agent:read sees only denied syncs.
+  // Consul has no list, and a token without agent:read sees only denied syncs.
   if (!Array.isArray(problems)) {
     const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(context.client.host)
     const isRejected = status === 403 || status >= 500

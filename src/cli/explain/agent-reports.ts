@@ -2,7 +2,8 @@ import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import type { AgentGroup, FleetProblem, FleetStatus, RevisionStatus } from '../../model/fleet-status.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
+import { requestStatus } from '../status/request.js'
 import type { Facts, InstanceFacts } from './facts.js'
 
 /** What an agent has reported to the servers. The cause of a problem stays on its machine. */
@@ -12,9 +13,6 @@ export interface AgentReport {
   /** Why the agent may have other problems. */
   readonly Unknown?: string
 }
-
-/** A server that runs 0.5.0 has no `Revisions`. */
-type Reports = Pick<FleetStatus, 'Agents' | 'Problems' | 'Truncated'> & Partial<Pick<FleetStatus, 'Revisions'>>
 
 /** The explanation must not wait for servers that are down. */
 const timeoutMs = 2000
@@ -36,26 +34,21 @@ export async function readAgentReports(
   const selection = nodes.length <= maxNamedNodes ? { node: nodes } : { service }
   const query = { ...selection, dc: verdict.Datacenter || undefined }
   const timeout = AbortSignal.timeout(timeoutMs)
-  let Unknown = 'the agent or its server is older than 0.5.0'
   try {
-    const response = await client.request('GET', '/v1/status/fleet', query, undefined, timeout)
-    if (response.status === 200) {
-      const reports = JSON.parse(response.body) as Reports
-      return new Map(nodes.map(node => [node, reportOf(reports, node)]))
-    }
-    if (response.status !== 404) Unknown = unexpected(response).message
+    const status = await requestStatus(client, query, timeout)
+    return new Map(nodes.map(node => [node, reportOf(status, node)]))
   } catch (error) {
-    Unknown = timeout.aborted ? 'the servers did not respond in time' : errorMessage(error)
+    const Unknown = timeout.aborted ? 'the servers did not respond in time' : errorMessage(error)
+    return new Map(nodes.map(node => [node, { Revisions: [], Problems: [], Unknown }]))
   }
-  return new Map(nodes.map(node => [node, { Revisions: [], Problems: [], Unknown }]))
 }
 
 /** The message is either a status, such as `failed`, or starts with `unknown, because`. */
 const reasonText = ({ Message }: AgentGroup): string =>
   /^unknown, because (.*)/.exec(Message)?.[1] ?? `agent status: ${Message}`
 
-/** A response can cover other nodes too: a name with `*` or `?` is a pattern, and 0.5.0 ignores the selection. */
-function reportOf({ Agents, Problems, Revisions = [], Truncated }: Reports, node: string): AgentReport {
+/** A response can cover other nodes too: a name with `*` or `?` is a pattern. */
+function reportOf({ Agents, Problems, Revisions, Truncated }: FleetStatus, node: string): AgentReport {
   const isOfNode = ({ Nodes }: Pick<AgentGroup, 'Nodes'>): boolean => Nodes.some(name => sameName(name, node))
   const problems = Problems.filter(isOfNode).map(({ Code, Severity, Message }) => ({ Code, Severity, Message }))
   const [reason] = Agents.Unknown.filter(isOfNode).map(reasonText)

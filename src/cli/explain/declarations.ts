@@ -56,6 +56,6 @@ export async function declarationNotes(
   ]
 }
 
-/** Consul and earlier releases report none. */
+/** Consul reports none. */
 const readProblems = (client: ApiClient, query: ApiQuery): Promise<readonly ProblemRow[]> =>
   client.get<readonly ProblemRow[]>('/v1/declared/problems', query, AbortSignal.timeout(timeoutMs)).catch(() => [])

@@ -1,9 +1,9 @@
 // Fetches the DNS server's verdict on a name from the HTTP API, and the facts that explain it.
 import { serfHealthCheckId, silentAgentOutput } from '../../model/catalog/health.js'
-import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { unsupportedCommand } from '../api/consul-agent.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
@@ -79,7 +79,7 @@ export interface Facts {
   readonly longerVerdicts: ReadonlyMap<string, ReadonlyMap<string, SelectedInstance>>
   /** False if the caller's token or an outage may hide instances. */
   readonly isComplete: boolean
-  /** Undefined without agent:read, or on an older agent. */
+  /** Undefined without agent:read. */
   readonly dns: DnsFacts | undefined
   /** What could not be found out, and possible reasons why there is no instance. */
   readonly notes: readonly string[]
@@ -93,7 +93,7 @@ interface HealthServiceRow {
 
 async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdict> {
   const response = await client.request('GET', '/v1/agent/dns/verdict', { name })
-  if (response.status === 404) return verdictOfOlderAgent(client, name)
+  if (response.status === 404) throw await unsupportedCommand(client, 'explain')
   if (response.status !== 200) throw unexpected(response)
   return JSON.parse(response.body) as DnsVerdict
 }

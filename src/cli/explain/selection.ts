@@ -1,7 +1,7 @@
 // Describes how `dns_config.serve_critical` and `dns_config.weighted` have changed the answers for a name. Pure.
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
-/** Why the answers have unhealthy instances. Agents up to 0.6.0 omit the setting, which is then `true`. */
+/** Why the answers have unhealthy instances. */
 export const lastResortReason = (setting: DnsVerdict['ServeCritical']): string =>
   typeof setting === 'string'
     ? `fewer than ${setting} of the instances are healthy, and dns_config.serve_critical is set`

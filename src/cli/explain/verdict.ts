@@ -13,8 +13,8 @@ export interface SelectedInstance {
   readonly Port: number
   /** The query types that get a record for it. */
   readonly Types: readonly string[]
-  /** Null if it is in no A or AAAA answer. Agents up to 0.4.0 omit the field. */
-  readonly Endpoint?: EndpointRow | null
+  /** Null if it is in no A or AAAA answer. */
+  readonly Endpoint: EndpointRow | null
   /** Set if it is unhealthy, and selected because of `dns_config.serve_critical`. */
   readonly LastResort?: true
   /** Set if `dns_config.prefer` leaves it out of address answers: `node`, `zone` or `region`. */

@@ -58,7 +58,7 @@ async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndp
   if (response.status === 404) throw await unsupportedCommand(client, 'lookup')
   if (response.status !== 200) throw unexpected(response)
   const verdict = JSON.parse(response.body) as DnsVerdict
-  if (verdict.Instances.some(({ Endpoint }) => Endpoint === undefined)) throw await unsupportedCommand(client, 'lookup')
+  if (verdict.Instances.some(instance => !('Endpoint' in instance))) throw await unsupportedCommand(client, 'lookup')
   const endpoints = verdict.Instances.flatMap(({ Endpoint }) => Endpoint ?? [])
   const hidden = whyHidden(response)
   if (endpoints.length === 0) throw absenceError(verdict, hidden, await whyNoDatacenter(client, verdict))

@@ -47,7 +47,7 @@ async function request(client: ApiClient, service: string | undefined, ms: numbe
   const response = await client.request('PUT', '/v1/agent/end-maintenance', query, undefined, signal)
   if (response.status === 404)
     throw new MusterError('CLI_UNSUPPORTED', `the agent at ${client.endpoint} does not support -disable with -wait`, {
-      hint: 'maintenance mode is unchanged; end it without -wait, or upgrade the agent to muster 0.7.0 or later',
+      hint: 'maintenance mode is unchanged; end it without -wait, or set -http-addr to a current muster agent',
     })
   if (response.status !== 200) throw unexpected(response)
   return JSON.parse(response.body) as EndMaintenanceResult

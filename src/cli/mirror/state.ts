@@ -1,4 +1,3 @@
-import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 
 export interface MirrorState {
@@ -7,10 +6,10 @@ export interface MirrorState {
   readonly Excluded: readonly string[]
 }
 
-/** Resolves with undefined for Consul and earlier releases. */
+/** Resolves with undefined for Consul. */
 export async function readMirrorState(client: ApiClient): Promise<MirrorState | undefined> {
   const response = await client.request('GET', '/v1/operator/mirror')
-  if (response.status === 404 || isUnknownToOlderServer(response)) return undefined
+  if (response.status === 404) return undefined
   if (response.status !== 200) throw unexpected(response)
   return JSON.parse(response.body) as MirrorState
 }

@@ -14,7 +14,7 @@ export interface OverrideRow {
 
 const maxPrinted = 20
 
-/** The overridden entries that the token may read. Consul and earlier releases report none. */
+/** The overridden entries that the token may read. Consul reports none. */
 export const readOverrides = (
   client: ApiClient,
   query: ApiQuery = {},

@@ -25,7 +25,7 @@ export const addressText = (address: string, port: number): string => (port === 
 
 /**
  * Returns the address that DNS gives for the agent's services that have none of their own. It is '' if the token may
- * not read the node, and for Consul and earlier releases.
+ * not read the node, and for Consul.
  */
 export async function readNodeAddress(client: ApiClient): Promise<string> {
   const { NodeAddress } = fieldsOf(await client.get<unknown>('/v1/agent/sync').catch(() => undefined))

@@ -14,8 +14,7 @@ interface TemplateRow {
   readonly LastWrite: string | null
   readonly LastError: { readonly At: string; readonly Message: string } | null
   readonly WaitingFor: readonly string[]
-  /** Missing in the response of an older agent. */
-  readonly FilteredByACLs?: readonly string[]
+  readonly FilteredByACLs: readonly string[]
   readonly CommandPending: boolean
   readonly LastCommand: { readonly At: string; readonly Error: string; readonly Output: string } | null
   readonly Redacted: boolean
@@ -55,7 +54,7 @@ function describe(row: TemplateRow): string {
     ['Declared at', row.Origin],
     ['Source', row.Source],
     ['Waiting for', row.WaitingFor.join('\n')],
-    ['Filtered', (row.FilteredByACLs ?? []).map(query => `ACLs hide entries of ${query}`).join('\n')],
+    ['Filtered', row.FilteredByACLs.map(query => `ACLs hide entries of ${query}`).join('\n')],
     ['Last render', row.LastRender ?? 'never'],
     ['Last write', row.LastWrite ?? ''],
     ['Last command', run === null ? '' : `${run.At} ${run.Error || 'succeeded'}\n${run.Output}`],

@@ -1,4 +1,3 @@
-import { withLegacyFields } from '../../compat/lower-case-reports.js'
 import { countDiagnostics, summary } from './line.js'
 import type { Diagnostic } from '../types.js'
 import type { ReportInput } from './types.js'
@@ -14,7 +13,7 @@ export function jsonReport({ diagnostics, files }: ReportInput): string {
     Summary: summary(diagnostics, files.length),
     Diagnostics: diagnostics.map(diagnosticFields),
   }
-  return `${JSON.stringify(withLegacyFields(report, { diagnostics }), null, 2)}\n`
+  return `${JSON.stringify(report, null, 2)}\n`
 }
 
 /** Returns the JSON form of a diagnostic, which the API also uses. Undefined fields are omitted when serialized. */

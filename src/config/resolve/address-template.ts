@@ -1,5 +1,4 @@
 import { isIPv4 } from 'node:net'
-import { withoutUnknownEscapes } from '../../compat/address-escapes.js'
 import { createCompiler, finish, TemplateError, toBytes, toText } from '../../lib/go-template/index.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { entriesOf } from './template/entries.js'
@@ -35,7 +34,7 @@ export function expandTemplates(
   let empty: string | undefined
   let output: string
   try {
-    const template = compile({ name: '', bytes: toBytes(withoutUnknownEscapes(text)) })
+    const template = compile({ name: '', bytes: toBytes(text) })
     const onEmptyAction = (action: string): void => {
       empty ??= action
     }

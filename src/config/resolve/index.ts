@@ -1,4 +1,3 @@
-import { tolerated } from '../../compat/ignored-values.js'
 import type { Merged } from '../combine/merge.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import type { Declared, Diagnostic } from '../types.js'
@@ -77,7 +76,6 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     ...resolveChecks(reader),
     ...resolveTimes(reader),
     ...resolveShutdown(reader, mode),
-    readers: reader.number('performance.readers'),
     ports,
     dev: environment.dev,
     dataDir,
@@ -112,7 +110,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   checkListeners(reader, settings)
   checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
-  const diagnostics = [...written.diagnostics, ...reader.diagnostics].map(diagnostic => tolerated(diagnostic, settings))
+  const diagnostics = [...written.diagnostics, ...reader.diagnostics]
   const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
     settings: hasErrors ? undefined : settings,

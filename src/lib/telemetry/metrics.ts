@@ -1,7 +1,6 @@
 import { collectDefaultMetrics, Counter as PromCounter, Gauge as PromGauge, Registry } from 'prom-client'
 import type { Clock, Timer } from '../async/clock.js'
 import { MusterError } from '../errors.js'
-import { legacyGauges } from '../../compat/counter-gauges.js'
 import { Histogram, secondsBounds } from './histogram.js'
 import { SampleAggregator, intervalMilliseconds, counterAggregate, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
@@ -183,16 +182,10 @@ class MetricsRegistry implements Metrics {
     const list = (aggregates: Aggregates): unknown[] =>
       Object.entries(aggregates).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
     const host = this.#options.hostname === undefined ? '' : `${this.#options.hostname}.`
-    const totals = [...legacyGauges].flatMap(name => {
-      const instrument = this.#instruments.get(name)
-      return instrument instanceof CounterInstrument
-        ? { name: `${this.#options.prefix}.${host}${name}`, value: instrument.value, labels: {} }
-        : []
-    })
     const infos = extra.flatMap(({ name, series }) =>
       series.map(one => ({ name: `${this.#options.prefix}.${host}${name}`, ...one })),
     )
-    const gauges = [...this.#gauges(host), ...totals, ...infos].map(({ name, value, labels }) => ({
+    const gauges = [...this.#gauges(host), ...infos].map(({ name, value, labels }) => ({
       Name: name,
       Value: value,
       Labels: labels,

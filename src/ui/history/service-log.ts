@@ -14,13 +14,13 @@ export interface ChangeJson {
   readonly Skipped?: number
 }
 
-/** `/v1/changes`. Servers before 0.7.0 send neither `Time` nor `RetainedSince`. */
+/** `/v1/changes`. */
 export interface ChangeLogJson {
   readonly Changes: readonly ChangeJson[]
   readonly Truncated: boolean
   readonly Unresponsive: readonly string[]
-  readonly Time?: string
-  readonly RetainedSince?: string
+  readonly Time: string
+  readonly RetainedSince: string
 }
 
 /** Times are Unix milliseconds. */
@@ -42,13 +42,13 @@ const dayMs = 24 * 3_600_000
 
 /**
  * @param response undefined if the log could not be read
- * @param browserTime applies only if the response lacks the server's time
+ * @param browserTime applies only if there is no response
  */
 export function serviceLog(response: ChangeLogJson | undefined, browserTime: number): ServiceLog {
   const { Changes = [], Truncated = false, Time, RetainedSince } = response ?? {}
   const now = Time === undefined ? browserTime : Date.parse(Time)
-  // Unless the server confirms that it has searched further back, the log starts with the oldest entry.
-  const start = Truncated || RetainedSince === undefined ? Changes[0]?.Time : RetainedSince
+  // A truncated log starts with its oldest entry.
+  const start = Truncated ? Changes[0]?.Time : RetainedSince
   const gaps: Period[] = [{ from: 0, to: start === undefined ? now : Date.parse(start) }]
   const byNode = new Map<string, ChangeJson[]>()
   for (const entry of Changes) {

@@ -72,7 +72,6 @@ function historyOf(instances: readonly InstanceJson[], response: Live<ChangeLogJ
 function notesOn(data: ChangeLogJson | undefined): readonly string[] {
   if (data === undefined) return [texts.history.unavailable]
   return [
-    ...(data.Time === undefined ? [texts.history.oldServer] : []),
     ...(data.Truncated ? [texts.history.truncated] : []),
     ...(data.Unresponsive.length > 0 ? [texts.changes.unresponsive(data.Unresponsive.join(', '))] : []),
   ]

@@ -7,10 +7,7 @@ interface DeclaredList {
   readonly Objects: readonly { readonly ID: string; readonly Origin: string }[]
 }
 
-/**
- * Watches where the servers' files declare objects, by ID. Undefined while loading, and empty if the request fails, as
- * it does on a server of an earlier release.
- */
+/** Watches where the servers' files declare objects, by ID. Undefined while loading, and empty if the request fails. */
 export function useOrigins(
   type: 'key' | 'query' | 'node',
   query: Readonly<Record<string, string>> = {},

@@ -20,7 +20,7 @@ export const useReports = (selection?: { readonly node: string } | { readonly se
 export const hasAgent = ({ Origin }: { readonly Origin?: string | undefined }, checks: readonly CheckJson[]): boolean =>
   Origin === undefined && checks.some(({ CheckID }) => CheckID === 'serfHealth')
 
-/** A response can cover other nodes too: a name with `*` or `?` is a pattern, and 0.5.0 ignores the selection. */
+/** A response can cover other nodes too: a name with `*` or `?` is a pattern. */
 const ofNode = <Group extends Pick<AgentGroupJson, 'Nodes'>>(groups: readonly Group[], node: string): Group[] =>
   groups.filter(({ Nodes }) => Nodes.includes(node))
 
@@ -38,7 +38,7 @@ export function ProblemCount({ reports, node }: ReportProps) {
 /** The revisions and problems that a node's agent reports, as rows of a description list. */
 export function AgentReport({ reports, node }: ReportProps) {
   if (reports.state === 'loading') return null
-  const revisions = reports.state === 'ready' ? ofNode(reports.data.Revisions ?? [], node) : []
+  const revisions = reports.state === 'ready' ? ofNode(reports.data.Revisions, node) : []
   return (
     <>
       {revisions.map(({ Revision, Directory }) => (
@@ -54,7 +54,7 @@ export function AgentReport({ reports, node }: ReportProps) {
         {reports.state === 'ready' ? (
           <ReportedProblems fleet={reports.data} node={node} />
         ) : (
-          <p>{reports.status === 404 ? words.oldServer : words.unavailable(reports.message)}</p>
+          <p>{words.unavailable(reports.message)}</p>
         )}
       </dd>
     </>

@@ -133,7 +133,7 @@ function NeedsAttention({ fleet, hasLeader }: { readonly fleet: Live<FleetJson>;
 const noFleet = ({ status, message }: { readonly status: number; readonly message: string }): ProblemItem => ({
   status: 'warning',
   title: overview.noFleet,
-  detail: status === 404 ? overview.oldServer : message,
+  detail: message,
   link: linkTo([status === 403 ? 'access' : 'nodes']),
 })
 

@@ -16,9 +16,7 @@ const { services: words } = texts
 const fields = { critical: 'Critical', warning: 'Warning', maintenance: 'Maintenance', passing: 'Passing' } as const
 
 /** Whether a service has an instance in this state, or for `passing`, only such instances. */
-function hasState(service: ServiceSummary, state: HealthState): boolean {
-  const { ChecksCritical: Critical, ChecksWarning: Warning } = service
-  const counts = service.Instances ?? { Critical, Warning, Maintenance: 0 }
+function hasState({ Instances: counts }: ServiceSummary, state: HealthState): boolean {
   return state === 'passing' ? counts.Critical + counts.Warning + counts.Maintenance === 0 : counts[fields[state]] > 0
 }
 
@@ -121,7 +119,7 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
 
 const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
   healthStates.indexOf(statusOf(a)) - healthStates.indexOf(statusOf(b))
-  || Number(b.Instances?.Healthy === 0) - Number(a.Instances?.Healthy === 0)
+  || Number(b.Instances.Healthy === 0) - Number(a.Instances.Healthy === 0)
   || (a.Name < b.Name ? -1 : 1)
 
 /** Maximum tags per row; the service page shows all of them. */

@@ -46,7 +46,6 @@ export const clusterTexts = {
     unhealthyServer: 'A server is not healthy',
     reportedBy: (agents: string) => `on ${agents}, where "muster doctor" shows the cause`,
     noFleet: 'The status of the other agents is unknown',
-    oldServer: 'The server that responded is older than 0.5.0.',
     counts: 'In the catalog',
     services: ['service', 'services'],
     instances: ['instance', 'instances'],
@@ -67,7 +66,6 @@ export const clusterTexts = {
     /** The server's message is either a status, such as `failed`, or starts with `unknown, because`. */
     unknown: (message: string) => (message.startsWith('unknown') ? message : `unknown (agent status: ${message})`),
     truncated: 'unknown, because there are too many to list',
-    oldServer: 'unknown, because the server is older than 0.5.0',
     unavailable: (error: string) => `unknown (${error})`,
     command: (node: string) => `For the cause, run this on ${node}:`,
   },

@@ -90,28 +90,15 @@ t.test('acl bootstrap -format=json prints only the management token; -no-agent-t
 })
 
 t.test('acl agent-tokens deletes the ACL tokens that it replaces on this agent, and no others', async t => {
-  const listed = (AccessorID: string, Description: string, CreateTime = first.CreateTime) => ({
-    AccessorID,
-    Description,
-    CreateTime,
-  })
+  const listed = (AccessorID: string, Description: string) => ({ AccessorID, Description })
   const tokens = [
     listed('own', 'agent n1 in dc1 (muster acl agent-tokens)'),
     listed('other-dc', 'agent n1 in dc2 (muster acl agent-tokens)'),
     listed('not-replaced', 'DNS of n1 in dc1 (muster acl agent-tokens)'),
-    listed('released', 'agent n1'),
-    listed('released-dns', 'DNS of n1'),
-    listed('hand-made', 'agent n1', '2026-11-01T00:00:00Z'),
+    listed('hand-made', 'agent n1'),
   ]
-  const deleted = async (datacenters: readonly string[]): Promise<readonly string[]> => {
-    const stub = await startApiStub(t, {
-      ...responses,
-      'GET /v1/acl/tokens': { body: tokens },
-      'GET /v1/catalog/datacenters': { body: datacenters },
-    })
-    await runCommand(stub, ['acl', 'agent-tokens'])
-    return stub.requests.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
-  }
-  t.strictSame(await deleted(['dc1']), ['a1', 'own', 'released'])
-  t.strictSame(await deleted(['dc1', 'dc2']), ['a1', 'own'])
+  const stub = await startApiStub(t, { ...responses, 'GET /v1/acl/tokens': { body: tokens } })
+  await runCommand(stub, ['acl', 'agent-tokens'])
+  const deleted = stub.requests.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
+  t.strictSame(deleted, ['a1', 'own'])
 })

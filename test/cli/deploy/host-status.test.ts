@@ -87,7 +87,7 @@ t.test('the status shows why an agent cannot report on a deployment', async t =>
   await join('web')
   t.ok(pendingEvidence(await portion(), ['web']), 'its first report may be on its way')
   report('web')
-  t.match(await absence(), /0\.6\.0 or later/)
+  t.match(await absence(), /has not reported on its deployment/)
   await catalog.execute(membersFailed([idOf('web')], hours(1)))
   t.equal(await absence(), 'the agent has failed')
   await catalog.execute(memberLeft(idOf('web'), hours(1)))

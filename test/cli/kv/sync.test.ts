@@ -160,10 +160,10 @@ t.test('kv sync reports the state of each change when a request fails midway', a
   }
 })
 
-t.test('kv sync guards a single write with the index that it has read, also through an older server', async t => {
+t.test('kv sync guards a single write with the index that it has read', async t => {
   const { port, requests } = await startApiStub(t, {
     'GET /v1/kv/p%2F': { body: [{ Key: 'p/a', Value: null, Flags: 7, ModifyIndex: 5 }] },
-    'GET /v1/declared/key': { status: 403, body: 'this request cannot be forwarded between agents' },
+    'GET /v1/declared/key': { body: { Objects: [], More: false } },
     'PUT /v1/kv/p%2Fa': { body: 'false' },
   })
   t.match(await commandLine(['kv', 'sync', directoryOf(t, { a: '1' }), 'p'], { port }), {

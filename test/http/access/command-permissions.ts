@@ -29,7 +29,8 @@ export const free = [
   'keygen',
   'schema',
   'login',
-  // Shows what the token may read. test/cli/lookup.test.ts covers that.
+  // Both show what the token may read. lookup.test.ts and explain-verdicts.test.ts in test/cli cover that.
+  'explain',
   'lookup',
   'man',
   // Its writes go to Consul. test/migration/export.test.ts covers them.
@@ -66,7 +67,6 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'services register': [['-name=new'], ['service:write new']],
   'services deregister': [['-id=api-1'], ['service:write api']],
   'checks': [[], ['node:read box', 'service:read web'], /up/],
-  'explain': [['web'], ['node:read box', 'service:read web'], /on box/],
   'changes': [['-service=web'], ['node:read box', 'service:read web'], /web.* on box/],
   'catalog nodes': [[], ['node:read box'], /box/],
   'catalog services': [[], ['service:read web'], /web/],

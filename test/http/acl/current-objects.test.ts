@@ -1,9 +1,10 @@
 import t from 'tap'
-import { encodeBindingRule } from '../../../src/catalog/acl/acl-codec.js'
+import { decodeBindingRule } from '../../../src/catalog/acl/acl-codec.js'
 import { policyWrites } from '../../../src/acl/store/commands/policy.js'
 import { initializeAcls } from '../../../src/acl/store/index.js'
 import { drafted } from '../../../src/catalog/commands/draft.js'
 import { readOnlyPolicyId } from '../../../src/catalog/index.js'
+import { revision } from '../../../src/store/store.js'
 import { signed, signingKey } from '../../acl/auth/signing.js'
 import { serveAcl } from './served.js'
 
@@ -99,14 +100,9 @@ void t.test('binding rules grant policies and templated policies to the token th
     t.match(await bind(rule), { status: 500, body })
 })
 
-void t.test('a "policy" binding rule is stored as a "role" rule named by its ID, for older releases', async t => {
-  const rule = {
-    id: 'the-id',
-    authMethod: 'ci',
-    selector: '',
-    description: '',
-    bindType: 'policy',
-    bindName: 'web',
-  } as const
-  t.match(JSON.parse(Buffer.from(encodeBindingRule(rule)).toString()), { bindType: 'role', bindName: 'the-id' })
+void t.test('a "policy" binding rule that 0.8.0 has stored as a "role" rule still binds the policy', async t => {
+  const binding = { bindType: 'policy', bindName: 'web' }
+  const stored = { id: 'the-id', authMethod: 'ci', selector: '', bindType: 'role', bindName: 'the-id', binding }
+  const entry = { key: '', value: Buffer.from(JSON.stringify(stored)), created: revision(1), modified: revision(1) }
+  t.hasStrict(decodeBindingRule(entry), binding)
 })

@@ -134,7 +134,6 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   leaveAfterRestartGrace: false,
   skipLeaveOnInterrupt: true,
   leaveDrainTime: seconds(5),
-  readers: 0,
   translateWanAddrs: false,
   log: {
     level: 'info',

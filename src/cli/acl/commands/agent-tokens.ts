@@ -16,7 +16,7 @@ export const command: CliCommand = {
     ['muster acl agent-tokens -token-file root.token -node=web1 > tokens.json', 'a file to copy to web1'],
     [
       'muster acl agent-tokens -token-file root.token -node=web1 -bind > /dev/null',
-      'bind tokens from 0.3.0 or earlier',
+      'bind its existing tokens to the node',
     ],
   ],
   flags: [

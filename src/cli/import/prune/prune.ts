@@ -24,7 +24,7 @@ export interface PruneReport {
   readonly failures: readonly WriteFailure[]
 }
 
-const noRecord = 'the destination is a Consul or an earlier muster, and does not record what was imported'
+const noRecord = 'the destination is a Consul, and does not record what was imported'
 
 /**
  * Runs before an import with `-prune`. With swapped addresses, the import would bring revoked tokens back into Consul.

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { isUnknownToOlderServer } from '../../../compat/unknown-route.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, sameData, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
@@ -53,12 +52,12 @@ export class SourceRecord {
   }
 
   /**
-   * Resolves with undefined if the destination is a Consul or an earlier release.
+   * Resolves with undefined if the destination is a Consul.
    * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
    */
   static async read({ from, to }: ClusterPair): Promise<SourceRecord | undefined> {
     const response = await to.request('GET', path)
-    if (response.status === 404 || isUnknownToOlderServer(response)) return undefined
+    if (response.status === 404) return undefined
     if (response.status !== 200) throw unexpected(response)
     const ids = await identify(from)
     if (sameData(ids, await identify(to)))

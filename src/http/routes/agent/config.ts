@@ -1,7 +1,5 @@
 import { runInSlices } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
-import { withLegacyFields } from '../../../compat/lower-case-reports.js'
-import { nestedSettings } from '../../../compat/nested-settings.js'
 import { flattenSettings, formatOriginPosition, readRedactedFile, withoutSecrets } from '../../../config/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
@@ -19,7 +17,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show configuration files and reloads',
       details:
-        'Omits files and changes that describe services, checks, keys, queries or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
+        'Omits files and changes that describe services, checks, keys, queries or ACL objects which the token cannot read.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: async ({ caller }) => json(await runInSlices(configuration(deps, new ConfigFilter(caller, deps.agent)))),
@@ -56,14 +54,13 @@ function* configuration({ agent, settings }: RouteDeps, filter: ConfigFilter) {
   // Read before the first yield, so that all parts are of the same reload.
   const { configPaths, files, lastReload, reloads, expansion } = agent
   const redacted = withoutSecrets(settings())
-  const report = {
+  return {
     Paths: configPaths,
     Files: filter.files(files).map(configFileJson),
     LastReload: yield* reloadJson(filter.reload(lastReload), expansion),
     Reloads: reloads.map(reloadSummaryJson),
     Settings: Object.fromEntries(flattenSettings(redacted).map(({ key, value }) => [key, masked(agent, value)])),
   }
-  return withLegacyFields(report, { settings: masked(agent, nestedSettings(redacted)) })
 }
 
 const masked = ({ expansion }: RouteDeps['agent'], value: unknown): unknown =>

@@ -1,4 +1,3 @@
-import { withLegacyFields } from '../../../compat/lower-case-reports.js'
 import { runInSlices } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
@@ -121,7 +120,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
         'Waits for the result. An invalid file keeps its last valid version and the rest is applied; a 500 response lists the errors and their positions.',
       parameters: {
         format:
-          '`json` returns the changes and diagnostics as JSON. `AlreadyApplied` lists the automatic reloads of the last minute, each with `At`, `Changes` and `Settings`. The lower-case fields are deprecated.',
+          '`json` returns the changes and diagnostics as JSON. `AlreadyApplied` lists the automatic reloads of the last minute, each with `At`, `Changes` and `Settings`.',
       },
       requires: agentWrite(deps),
       filtersBy: 'nothing',
@@ -134,7 +133,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show what a reload would change',
       details:
-        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. `HasHiddenChanges` is true if there are changes that the token may not read. The lower-case fields are deprecated duplicates of the capitalized ones.',
+        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. `HasHiddenChanges` is true if there are changes that the token may not read.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: request => plan(deps, request),
@@ -199,7 +198,7 @@ async function plan(
   })
   const reveal = revealTo(caller)
   return json({
-    ...withLegacyFields(await runInSlices(planJson(report, agent.expansion, inCatalog?.changes))),
+    ...(await runInSlices(planJson(report, agent.expansion, inCatalog?.changes))),
     ...(report.changes.length < changes.length && { HasHiddenChanges: true }),
     Templates: secrets.maskAll(previews.map(one => templatePreviewJson(one, reveal))),
   })
@@ -244,7 +243,7 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
   )
   return json(
     {
-      ...withLegacyFields(await runInSlices(reloadJson(report, expansion))),
+      ...(await runInSlices(reloadJson(report, expansion))),
       AlreadyApplied,
       ...(hasHidden && { HasHiddenChanges: true }),
     },
