@@ -5,7 +5,7 @@
 const fs = require('node:fs');
 
 /** Leaf modules that every module outside lib/ may import. */
-const shared = ['lib', 'lib/telemetry', 'version.ts', 'consul-version.ts', 'generated', 'compat', 'model'];
+const shared = ['lib', 'lib/telemetry', 'version.ts', 'consul-version.ts', 'generated', 'model'];
 const catalogWithAcls = ['catalog', 'policy', 'acl/store'];
 
 const modules = {
@@ -74,7 +74,7 @@ const modules = {
   'model': [],
   'store/etcd/supervisor': ['store', 'lib/tls'],
   'store': [],
-  'lib/telemetry': ['lib', 'compat'],
+  'lib/telemetry': ['lib'],
   'lib/tls': ['lib'],
   'lib/filter': ['lib'],
   'lib/go-template': ['lib'],
@@ -83,7 +83,7 @@ const modules = {
   'ui': [],
 };
 
-/** Modules that may import another one's files directly. compat/ may import any file. */
+/** Modules that may import another one's files directly. */
 const friends = { 'catalog': ['acl/store', 'acl/replication'], 'acl/store': ['acl/replication'] };
 
 /** The same within a module: a subfolder may import those listed for it. '.' stands for the module's own files. */
@@ -163,7 +163,7 @@ const indexRules = Object.keys(modules)
   .map(name =>
     rule(
       `${name}-index`,
-      { path: '^src/', pathNot: [name, 'compat', ...(friends[name] ?? [])].map(filesOf) },
+      { path: '^src/', pathNot: [name, ...(friends[name] ?? [])].map(filesOf) },
       {
         path: filesOf(name),
         pathNot: [`^src/${name}/index\\.ts$`, '^src/store/data-format\\.ts$', '^src/cluster/timings\\.ts$'],

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Clock } from '../../lib/async/clock.js'
-import { legacyRegistrations } from '../../compat/registration-files.js'
+import { legacyRegistrations } from './registration-files.js'
 import type { CheckDefinition, LastGoodStore, ServiceDefinition } from '../../config/index.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { isSecretDataFile } from '../../compat/published-data-files.js'
+import { isSecretDataFile } from './secret-data-files.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
 import { formatOf, isNotTemporaryFile } from '../read/listing.js'
 import type { ConfigFormat } from '../read/syntax/index.js'

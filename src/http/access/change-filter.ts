@@ -1,7 +1,6 @@
-import type { Caller, ResultFilter } from '../../model/acl/access.js'
+import type { AclAuthorizer, Caller, ResultFilter } from '../../model/acl/access.js'
 import type { ChangeEntry } from '../../model/changes.js'
 import { AclFilter } from '../../policy/index.js'
-import { visibleDetail } from '../../compat/renamed-entries.js'
 
 export const changeResources: ResultFilter = ['node', 'service', 'session', 'query', 'key', 'secrets']
 
@@ -85,4 +84,13 @@ export class ChangeFilter {
   #allows(resource: 'acl' | 'keyring' | 'operator'): boolean {
     return this.#caller.authorizer.allows(resource, 'read')
   }
+}
+
+/**
+ * Returns the `Detail` of an entry that a caller may see. Release 0.4.0 recorded a rename as one update under the new
+ * name, with the previous name in its `Detail`.
+ */
+function visibleDetail({ Kind, Detail }: ChangeEntry, authorizer: AclAuthorizer): string | undefined {
+  const mayHideName = (Kind === 'service' || Kind === 'query') && !authorizer.allowsAll(Kind, 'read')
+  return mayHideName && Detail?.includes('name from "') === true ? 'changed name' : Detail
 }

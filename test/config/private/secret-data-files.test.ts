@@ -1,5 +1,5 @@
 import t from 'tap'
-import { isSecretDataFile } from '../../../src/compat/published-data-files.js'
+import { isSecretDataFile } from '../../../src/config/private/secret-data-files.js'
 
 void t.test("the data files that hold secrets are distinguished from a user's own", async t => {
   const secret = [

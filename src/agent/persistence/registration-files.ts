@@ -1,17 +1,13 @@
 import { readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { maintenanceCheckId } from '../agent/checks/maintenance.js'
-import {
-  parsePersistedCheck,
-  parsePersistedService,
-  type PersistedCheck,
-} from '../agent/persistence/persisted-format.js'
-import { flushFolder, isTemporary } from '../lib/fs/durable-files.js'
-import { errorCode, errorMessage } from '../lib/errors.js'
-import { readSmallFile } from '../lib/fs/small-files.js'
-import type { ServiceDefinition } from '../config/index.js'
-import type { Logger } from '../lib/telemetry/index.js'
+import { maintenanceCheckId } from '../checks/maintenance.js'
+import { parsePersistedCheck, parsePersistedService, type PersistedCheck } from './persisted-format.js'
+import { flushFolder, isTemporary } from '../../lib/fs/durable-files.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+import type { ServiceDefinition } from '../../config/index.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 
 /** Registrations that release 4b75d01 persisted as one file each. */
 interface LegacyRegistrations {

@@ -1,9 +1,9 @@
 import { open } from 'lmdb'
 import t, { type Test } from 'tap'
-import { migrateFormat1 } from '../../src/compat/lmdb-format-1.js'
-import { format, formatKey, type Database } from '../../src/store/lmdb/format.js'
-import { entryKey, revisionKey } from '../../src/store/lmdb/record.js'
-import { temporaryDirectory } from '../support/temporary-directory.js'
+import { migrateFormat1 } from '../../../src/store/lmdb/format-1.js'
+import { format, formatKey, type Database } from '../../../src/store/lmdb/format.js'
+import { entryKey, revisionKey } from '../../../src/store/lmdb/record.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const revision = Buffer.from([0, 0, 0, 0, 0, 2])
 const record = Buffer.concat([Buffer.from([0x10]), revision, revision, Buffer.from('value')])

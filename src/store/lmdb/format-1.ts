@@ -2,10 +2,10 @@
  * Release 4b75d01 wrote LMDB format `muster-store-1`: records of another kind, and no checksums on records or on the
  * revision.
  */
-import { corrupt } from '../store/lmdb/errors.js'
-import { damagedRecord, format, formatKey, type Database } from '../store/lmdb/format.js'
-import { decodeRecord, encodeRevision, entryRange, revisionKey, fillChecksum } from '../store/lmdb/record.js'
-import { revision } from '../store/store.js'
+import { corrupt } from './errors.js'
+import { damagedRecord, format, formatKey, type Database } from './format.js'
+import { decodeRecord, encodeRevision, entryRange, revisionKey, fillChecksum } from './record.js'
+import { revision } from '../store.js'
 
 /** The upper four bits of a record's first byte. */
 const kind = { mask: 0xf0, format1: 0x10, format2: 0x20 }
