@@ -64,8 +64,8 @@ export interface CatalogSummary {
 
 /**
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
- * never bootstraps). `hasCatalog` (`carries` on the wire) means that it has a catalog to seed the cluster with. An agent
- * that runs no Raft sends no `catalog`. `pendingEtcd` is the version of etcd that a server is trying to start.
+ * never bootstraps). `hasCatalog` (`carries` on the wire) means that it has a catalog to seed the cluster with. An
+ * agent that runs no Raft sends no `catalog`. `pendingEtcd` is the version of etcd that a server is trying to start.
  */
 export interface HelloResponse {
   readonly self: AgentInfo

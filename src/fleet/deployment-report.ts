@@ -111,7 +111,7 @@ const readFindings = ({ suspects, unverified }: Fields): Findings => ({
   unverified: readFindingList(unverified, 'unreported'),
 })
 
-/** Bounds the report of another agent. A report without findings counts as none, so that it cannot pass as a success. */
+/** Bounds the report of another agent. A report without findings counts as none, so that it is no success. */
 export const readDeploymentReport = (value: unknown): DeploymentReport | undefined =>
   isObject(value) && isObject(value.own)
     ? {

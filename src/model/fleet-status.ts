@@ -101,7 +101,7 @@ export interface FleetStatus {
   readonly Filtered: boolean
 }
 
-/** Texts in `Unmet` that `muster deploy` recognizes, also from servers of the previous release. They must not change. */
+/** Texts in `Unmet` that `muster deploy` recognizes, also from the previous release. They must not change. */
 export const unmetTexts = {
   notRun: 'has not run yet',
   emptyRevision: 'REVISION is missing, empty or invalid',

@@ -60,8 +60,8 @@ export function openSharedStore(
 
 /**
  * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
- * if `performance.read_lease` allows it, its cluster port is bound and no server is outdated. An outdated server may not
- * wait for the holder, which could then miss a write that the server has acknowledged.
+ * if `performance.read_lease` allows it, its cluster port is bound and no server is outdated. An outdated server may
+ * not wait for the holder, which could then miss a write that the server has acknowledged.
  */
 export const sharedPeers = ({ settings, nodeId, rpc }: RoleDeps, catalog: () => Catalog): ReadPeers =>
   readLeaseTransport(rpc, () =>

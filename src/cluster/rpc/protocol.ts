@@ -55,7 +55,7 @@ export const clientIdleMs = 30_000
 export const serverTimeoutMs = { headers: 10_000, request: 120_000, idle: 90_000 }
 
 /** The HTTP API's default, since its requests are forwarded, plus room for the headers that agents add. */
-export const maxHeaderBytes = 1024 * 1024 + 16 * 1024
+const maxHeaderBytes = 1024 * 1024 + 16 * 1024
 
 /** Returns the error for a request whose URL and headers exceed the limit. */
 export const oversizeError = (target: string, list: readonly string[]): MusterError | undefined =>
@@ -99,7 +99,7 @@ export const notMusterError = (who: string): MusterError =>
     hint: 'the cluster port (8301, WAN 8302) is for muster agents only; the HTTP API is on port 8500',
   })
 
-/** The error for an agent that lacks the multiplexed protocol. With status 503, that agent retries until its upgrade. */
+/** The error for an agent without the multiplexed protocol. Status 503 makes that agent retry until its upgrade. */
 export const outdatedError = (who: string): MusterError =>
   new MusterError('CLUSTER_OUTDATED', `${who} runs a release of muster that is older than ${previousRelease}`, {
     status: 503,
