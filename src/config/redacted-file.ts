@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs/promises'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { withoutSecretValues } from '../lib/syntax/secret-spans.js'
-import { decodeLeniently } from '../lib/text/decode-text.js'
+import { hasNul } from '../lib/text/decode-text.js'
 import type { LoadedFile } from './loaded-file.js'
 import { withoutComments } from './read/syntax/comments.js'
 
@@ -13,6 +14,7 @@ const lookahead = 16 * 1024
 /**
  * Reads a config file with its secrets masked. `cut` is true if it was truncated, and `hash` is the SHA-256 of the
  * bytes read. Returns undefined if it cannot be read, or if its comments are to be masked and cannot be found.
+ * The text is empty if the file contains a NUL character.
  */
 export async function readRedactedFile(
   { path, format }: Pick<LoadedFile, 'path' | 'format'>,
@@ -27,8 +29,9 @@ export async function readRedactedFile(
       .update(buffer.subarray(0, Math.min(bytesRead, maxShown + 1)))
       .digest('hex')
     const cut = bytesRead > maxShown
-    const { length } = decodeLeniently(buffer.subarray(0, Math.min(bytesRead, maxShown)))
-    const source = decodeLeniently(buffer.subarray(0, bytesRead))
+    const { length } = legacyHookDecode(buffer.subarray(0, Math.min(bytesRead, maxShown)))
+    const source = legacyHookDecode(buffer.subarray(0, bytesRead))
+    if (hasNul(source)) return { text: '', cut: false, hash }
     const text = withoutSecretValues(masksComments ? withoutComments(source, format) : source)
     return { text: text.slice(0, length), cut, hash }
   } catch {

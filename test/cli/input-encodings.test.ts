@@ -9,18 +9,24 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le')
 
-void t.test('CLI input in UTF-8 or UTF-16 is decoded, with or without a byte order mark', async t => {
+void t.test('UTF-8, and UTF-16 with a byte order mark, are decoded', async t => {
   const text = 'größe 😀 \ufffd\r\n'
-  const bare = Buffer.from(text, 'utf16le')
-  const forms = [Buffer.from(text), Buffer.from(`\ufeff${text}`), utf16(text), utf16(text).swap16(), bare]
-  for (const bytes of [...forms, Buffer.from(bare).swap16()]) t.equal(decodeText(bytes, 'f'), text)
-  for (const [bytes, message] of [
-    [Buffer.from('a\ngrö', 'latin1'), 'f is not UTF-8: found byte 0xf6 at line 2, column 3'],
-    [utf16('ab').subarray(0, -1), 'f is not valid UTF-16: found an incomplete character at line 1, column 2'],
-    [utf16('a\ud83db'), 'f is not valid UTF-16: found an incomplete character at line 1, column 2'],
-    [Buffer.of(0xff, 0xfe, 0, 0), 'f is not UTF-8: found UTF-32 at line 1, column 1'],
+  for (const bytes of [Buffer.from(text), Buffer.from(`\ufeff${text}`), utf16(text), utf16(text).swap16()])
+    t.equal(decodeText(bytes, 'f'), text)
+})
+
+void t.test('text in any other encoding is rejected with the name of its file', async t => {
+  const invalid = 'f is not UTF-8; save it as UTF-8'
+  const nul = 'f contains a NUL character, so it may be UTF-16 or UTF-32; save it as UTF-8'
+  for (const [name, bytes, message] of [
+    ['Windows-1252', Buffer.from('grö', 'latin1'), invalid],
+    ['truncated UTF-16', utf16('ab').subarray(0, -1), invalid],
+    ['half of a surrogate pair', utf16('a\ud83db'), invalid],
+    ['UTF-32BE', Buffer.from('0000feff00000061', 'hex'), invalid],
+    ['UTF-32LE', Buffer.from('fffe000061000000', 'hex'), nul],
+    ['UTF-16 without a mark', Buffer.from('ab', 'utf16le'), nul],
   ] as const)
-    t.throws(() => decodeText(bytes, 'f'), { message })
+    t.throws(() => decodeText(bytes, 'f'), { code: 'ENCODING', message }, name)
 })
 
 void t.test('CLI commands read UTF-16 input files, reject Latin-1 files and trim whitespace from tokens', async t => {
@@ -42,7 +48,15 @@ void t.test('CLI commands read UTF-16 input files, reject Latin-1 files and trim
     'acl policy update -name=p -rules=@f',
     'acl auth-method create -name=m -type=jwt -config=@f',
   ])
-    t.match(await withFile(line, Buffer.from(rules, 'latin1')), { code: 1, err: /f is not UTF-8.*column 8/ }, line)
+    t.match(
+      await withFile(line, Buffer.from(rules, 'latin1')),
+      { code: 1, err: /f is not UTF-8; save it as UTF-8/ },
+      line,
+    )
+  t.match(await withFile('kv get -token-file=f größe', Buffer.from(token, 'utf16le')), {
+    code: 1,
+    err: /cannot read f: the file contains a NUL character.*save it as UTF-8/,
+  })
   t.match(await withFile('kv import @f', '[\n{"key" "a"}]'), { code: 1, err: /line 2, column 8/ })
   t.match(await withFile('kv import @f', '[{"key":"a","val":"MQ=="}]'), { code: 1, err: /unknown field "val"/ })
   t.match(await withFile('kv import @f', '[{"key":"a","value":"","flag":1}]'), { code: 0, err: /"flag" is ignored/ })

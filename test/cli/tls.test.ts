@@ -76,6 +76,14 @@ void t.test("tls ca create and tls cert create use Consul's file names, modes an
   t.equal(await verified('sslclient', 'dc1-cli-consul-0.pem'), 'dc1-cli-consul-0.pem: OK\n')
 })
 
+void t.test('tls cert create accepts a CA file with a comment in Windows-1252', async t => {
+  const folder = temporaryDirectory(t)
+  const muster = commandLine(folder)
+  await muster('tls ca create')
+  fs.appendFileSync(path.join(folder, 'consul-agent-ca.pem'), '# Zürich\n', 'latin1')
+  t.hasStrict(await muster('tls cert create -client'), { code: 0, err: '' })
+})
+
 /** The members of a certificate that tests compare: they are getters. */
 function certificate(folder: string, name: string) {
   const { subject, subjectAltName, keyUsage, validFrom, validTo } = new X509Certificate(

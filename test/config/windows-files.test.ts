@@ -7,6 +7,7 @@ import { readReferenced } from '../../src/config/read/expand.js'
 import { listTemplateConfig } from '../../src/config/template-listing.js'
 import { readSecretFile } from '../../src/declared/kinds/secret-file.js'
 import { makePrivateSync } from '../../src/lib/fs/private-files.js'
+import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
@@ -29,6 +30,55 @@ t.test('referenced files and secret files may be UTF-16 with CRLF', async t => {
   fs.chmodSync(file, 0o600)
   makePrivateSync(file)
   t.strictSame([readReferenced(file), readSecretFile(file)], [secret, secret])
+})
+
+t.test('a config file with a NUL character is neither shown nor quoted', async t => {
+  const text = '{"service": {"token": "topsecret"}}'
+  const files = {
+    'unmarked.json': Buffer.from(text, 'utf16le'),
+    // What `>>` does to a UTF-8 file in Windows PowerShell.
+    'appended.json': Buffer.concat([Buffer.from('// web '), Buffer.from(text, 'utf16le')]),
+  }
+  const folder = temporaryDirectory(t, files)
+  for (const name of Object.keys(files)) {
+    const file = path.join(folder, name)
+    t.hasStrict(await readRedactedFile({ path: file, format: 'json' }), { text: '' }, name)
+    const diagnostic = { severity: 'warning', code: 'any', at: { file, line: 1, column: 1 }, message: 'm' } as const
+    t.notMatch(report('text', { diagnostics: [diagnostic], files: [file], sourceOf: tryReadFile }), '1 |', name)
+  }
+})
+
+for (const [encoding, bytes] of [
+  ['Windows-1252', Buffer.from('{"service": {"name": "db"}} // größe', 'latin1')],
+  ['UTF-16 without a byte order mark', Buffer.from('{"service": {"name": "db"}}', 'utf16le')],
+] as const) {
+  t.test(`a config file that becomes ${encoding} retains its last good content, also after a restart`, async t => {
+    const conf = openConf(t, { 'web.json': web })
+    conf.load()
+    fs.writeFileSync(conf.path('web.json'), bytes)
+    for (const load of [conf.load(), conf.restart().start()]) {
+      t.strictSame([states(load), findings(load)], [['web.json last-good'], ['web.json:1:1 error encoding']])
+      t.strictSame([...load.declared.services.keys()], ['web'])
+      const text = report('text', { diagnostics: load.diagnostics, files: [], sourceOf: tryReadFile })
+      t.match(text, /web\.json:1:1 error encoding: .*save it as UTF-8\n1 error/, 'no line is quoted')
+    }
+  })
+
+  t.test(`a referenced file or a secret file in ${encoding} is rejected`, async t => {
+    const file = path.join(temporaryDirectory(t, { secret: bytes }), 'secret')
+    fs.chmodSync(file, 0o600)
+    makePrivateSync(file)
+    t.match(readReferenced(file), { code: 'ENCODING', reason: /save it as UTF-8$/ })
+    t.throws(() => readSecretFile(file), { code: 'SECRET_FILE', message: /secret .*save it as UTF-8$/ })
+  })
+}
+
+t.test('a stored last good version with a NUL character still loads', async t => {
+  const text = `/* \0 */ ${JSON.stringify(web)}`
+  const conf = openConf(t, { 'web.json': text })
+  conf.remembered.set(conf.path('web.json'), text)
+  const load = conf.load()
+  t.strictSame([states(load), [...load.declared.services.keys()]], [['web.json last-good'], ['web']])
 })
 
 t.test('the files that Explorer creates are neither configuration nor keys', async t => {

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { randomBytes, type KeyObject } from 'node:crypto'
-import { decodeText } from '../../lib/text/decode-text.js'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { newKey } from '../../lib/tls/index.js'
@@ -99,10 +99,13 @@ function save(file: string, content: string | Buffer, mode: number, io: Io): voi
   io.out(`==> Saved ${file}\n`)
 }
 
-/** @throws MusterError CLI_FILE whose message starts with `errorPrefix` */
+/**
+ * Reads a PEM file, whose comments may be in any encoding.
+ * @throws MusterError CLI_FILE whose message starts with `errorPrefix`
+ */
 export function readText(file: string, errorPrefix: string, io: Io): string {
   try {
-    return decodeText(readFileSync(path.resolve(io.cwd, file)), file)
+    return legacyHookDecode(readFileSync(path.resolve(io.cwd, file)))
   } catch (cause) {
     const reason = errorCode(cause) === 'ENOENT' ? `open ${file}: no such file or directory` : errorMessage(cause)
     throw new MusterError('CLI_FILE', `${errorPrefix}: ${reason}`, {

@@ -1,10 +1,10 @@
 // References to the environment and to files in the string values of a config file (-config-expand-env).
 import type { KeyNode } from '../../generated/keys.js'
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { FlagSpec } from '../../lib/process/flags.js'
-import { decodeLeniently } from '../../lib/text/decode-text.js'
+import { decodeText } from '../../lib/text/decode-text.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
@@ -158,9 +158,12 @@ function resolve(inside: string, { env, secrets, files }: Context): string {
 export function readReferenced(file: string): FileValue {
   try {
     const bytes = readSmallFileBytes(file, maxFileBytes)
-    return bytes ? decodeLeniently(bytes).replace(/\r?\n$/, '') : { code: 'ENOENT', reason: 'there is no such file' }
+    return bytes
+      ? decodeText(bytes, 'the file').replace(/\r?\n$/, '')
+      : { code: 'ENOENT', reason: 'there is no such file' }
   } catch (error) {
     const code = errorCode(error) ?? 'EIO'
+    if (code === 'ENCODING') return { code, reason: errorMessage(error) }
     if (error instanceof MusterError)
       return { code, reason: `it is not a regular file of at most ${maxFileBytes} bytes` }
     return { code, reason: code === 'EACCES' || code === 'EPERM' ? 'permission denied' : code }

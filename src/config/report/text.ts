@@ -1,4 +1,5 @@
 import { withoutSecretValues } from '../../lib/syntax/secret-spans.js'
+import { hasNul } from '../../lib/text/decode-text.js'
 import { highlightedLine, noHighlight, summary } from './line.js'
 import type { ReportInput } from './types.js'
 
@@ -9,9 +10,10 @@ const tabWidth = 8
  * end.
  */
 export function textReport({ diagnostics, files, sourceOf, highlight = noHighlight }: ReportInput): string {
-  const linesOf = memoizeLast((file: string) =>
-    withoutSecretValues(sourceOf?.(file) ?? '', { values: true }).split(/\r\n|[\n\r]/),
-  )
+  const linesOf = memoizeLast((file: string) => {
+    const source = sourceOf?.(file) ?? ''
+    return hasNul(source) ? [] : withoutSecretValues(source, { values: true }).split(/\r\n|[\n\r]/)
+  })
   const lines = diagnostics.flatMap(diagnostic => {
     const { at } = diagnostic
     const source = at === undefined || fileLevelCodes.has(diagnostic.code) ? undefined : linesOf(at.file)?.[at.line - 1]
@@ -23,7 +25,7 @@ export function textReport({ diagnostics, files, sourceOf, highlight = noHighlig
 }
 
 /** Codes that apply to a whole file rather than a line. */
-const fileLevelCodes = new Set(['unreadable', 'missing', 'too-large', 'skipped-file', 'more-findings'])
+const fileLevelCodes = new Set(['unreadable', 'missing', 'too-large', 'encoding', 'skipped-file', 'more-findings'])
 
 /** Memoizes the last result. Diagnostics are grouped by file, and a file may have many. */
 function memoizeLast<Result>(compute: (key: string) => Result): (key: string) => Result {

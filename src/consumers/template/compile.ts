@@ -1,3 +1,4 @@
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { fileAndLine, type DeclaredTemplate, type Diagnostic, type TemplateDefinition } from '../../config/index.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import {
@@ -33,7 +34,8 @@ export function compileTemplate({ definition }: DeclaredTemplate, previous?: Com
   try {
     bytes = source === '' ? toBytes(contents) : readBytes(source, maxSourceBytes)
     // Windows PowerShell writes UTF-16, in which no action would be recognized.
-    if (/^(?:\xff\xfe|\xfe\xff)/.test(bytes)) bytes = toBytes(decodeText(Buffer.from(bytes, 'latin1'), source))
+    const buffer = Buffer.from(bytes, 'latin1')
+    if (getBOMEncoding(buffer)?.startsWith('utf-16') === true) bytes = toBytes(decodeText(buffer, source))
   } catch (error) {
     return Object.assign(new TemplateError(`cannot read the source: ${errorMessage(error)}`), { cause: error })
   }

@@ -1,6 +1,7 @@
 import fs from 'node:fs/promises'
 import type { DeclaredTemplate } from '../../config/index.js'
 import { errorMessage } from '../../lib/errors.js'
+import { hasNul } from '../../lib/text/decode-text.js'
 import { lineDiff } from '../../lib/text/line-diff.js'
 import { unclassified, type GuardedText, type TemplatePreview } from '../../model/consumers/templates.js'
 import type { Baseline } from './baseline.js'
@@ -62,5 +63,8 @@ async function diffOf(file: string, output: Buffer): Promise<string> {
   const size = (await statDestination(file))?.size ?? 0
   if (size === output.length && (size === 0 || output.equals(await fs.readFile(file)))) return ''
   if (Math.max(size, output.length) > maxDiffBytes) return 'The file would change. It is too large for a diff.\n'
-  return lineDiff(size === 0 ? '' : await fs.readFile(file, 'utf8'), output.toString())
+  const before = size === 0 ? '' : await fs.readFile(file, 'utf8')
+  const after = output.toString()
+  if (hasNul(before) || hasNul(after)) return 'The file would change. Text with a NUL character is not shown.\n'
+  return lineDiff(before, after)
 }

@@ -1,6 +1,6 @@
-import { MusterError } from '../../lib/errors.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
-import { decodeLeniently } from '../../lib/text/decode-text.js'
+import { decodeText } from '../../lib/text/decode-text.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { platform } from '../../lib/platform/index.js'
 import { joinSecretHash, parseJoinString } from '../../model/acl/join-string.js'
@@ -39,5 +39,9 @@ function readPrivateFile(file: string, hintIfMissing: string): string {
     throw new MusterError('SECRET_FILE', `${file} is accessible to users other than its owner`, {
       hint: advice.restrictFile(file),
     })
-  return decodeLeniently(bytes).trim()
+  try {
+    return decodeText(bytes, file).trim()
+  } catch (error) {
+    throw new MusterError('SECRET_FILE', errorMessage(error), { hint: 'convert the file to UTF-8' })
+  }
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { tryDecodeText } from '../text/decode-text.js'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 
 /**
  * Reads a text file. Returns undefined if it is missing or unreadable, for callers that treat both the same.
@@ -7,9 +7,7 @@ import { tryDecodeText } from '../text/decode-text.js'
  */
 export function tryReadFile(file: string): string | undefined {
   try {
-    const bytes = readFileSync(file)
-    const decoded = tryDecodeText(bytes)
-    return decoded.ok ? decoded.text : bytes.toString()
+    return legacyHookDecode(readFileSync(file))
   } catch {
     return undefined
   }

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
-import { tryDecodeText } from '../text/decode-text.js'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { MusterError, errorCode, errorMessage } from '../errors.js'
 import { certificateChain, trustAnchors } from '../text/pem-certificates.js'
 import type { TlsFiles } from '../net/certificates/tls-settings.js'
@@ -123,10 +123,8 @@ function readChain(file: string, fileError: ErrorFactory): string {
 
 function read(file: string, fileError: ErrorFactory): string {
   try {
-    const bytes = readFileSync(file)
-    const decoded = tryDecodeText(bytes)
     // PEM is ASCII. The comments between its blocks may be in any encoding.
-    return decoded.ok ? decoded.text : bytes.toString('latin1')
+    return legacyHookDecode(readFileSync(file))
   } catch (error) {
     throw fileError(openErrorText(file, error), { cause: error })
   }

@@ -20,7 +20,7 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { decodeLeniently } from '../../lib/text/decode-text.js'
+import { decodeText } from '../../lib/text/decode-text.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { hasSecretShape } from '../../lib/text/secret-shapes.js'
 import type { AgentIdentity } from '../../lib/tls/index.js'
@@ -271,12 +271,13 @@ function readTokenFile(settings: Settings): JoinString {
     new MusterError('JOIN_TOKEN_FILE', `the join_token_file ${name} ${reason}`, {
       hint: `write the output of "${createTokenCommand(settings)}" to it, readable by the user of the agent`,
     })
-  let bytes: Buffer | undefined
+  let text: string | undefined
   try {
-    bytes = readSmallFileBytes(file, maxFileBytes)
+    const bytes = readSmallFileBytes(file, maxFileBytes)
+    text = bytes && decodeText(bytes, 'it')
   } catch (error) {
     throw unreadable(`cannot be read: ${errorMessage(error)}`)
   }
-  if (bytes === undefined) throw unreadable('does not exist')
-  return parseJoinString(decodeLeniently(bytes), `the join token in ${file}`)
+  if (text === undefined) throw unreadable('does not exist')
+  return parseJoinString(text, `the join token in ${file}`)
 }

@@ -42,6 +42,7 @@ void t.test(
 
     for (const [token, reason] of [
       ['', /join.token is empty/],
+      [Buffer.from(once, 'utf16le').toString(), /join.token cannot be read: .*NUL.*save it as UTF-8/],
       [once.slice(0, -1), /is incomplete or damaged.*use the complete output/s],
       [once, /is used up: it was for one machine.*muster join-token create/s],
       [revoked, /do not know this join token: it was revoked.*muster join-token create/s],

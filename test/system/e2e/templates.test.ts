@@ -157,6 +157,14 @@ t.test('agent templates switch to a new default token, and their commands get CO
   await put('agent/token/default', { Token: '' })
 })
 
+t.test('muster plan shows no diff of a destination that contains a NUL character', async t => {
+  fs.writeFileSync(file('wide'), 'password=hunter2\n', 'utf16le')
+  const declaration = path.join(agent.conf, 'wide.hcl')
+  writeConf(declaration, 'template { contents = "new" destination = "wide" }')
+  t.teardown(() => fs.rmSync(declaration))
+  t.match((await as(root, 'plan')).out, /\/wide\nThe file would change\. Text with a NUL character is not shown\.\n/)
+})
+
 t.test('muster validate reports errors in template config blocks and in template sources', async t => {
   const validate = async (value: unknown): Promise<string> => {
     const { err, out } = await muster(['validate', '-'], { input: JSON.stringify(value) })

@@ -1,21 +1,16 @@
-import { tryDecodeText } from '../../../lib/text/decode-text.js'
-import { LineMap } from '../../../lib/syntax/line-map.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { decodeText } from '../../../lib/text/decode-text.js'
 import type { Diagnostic } from '../../types.js'
-import { diagnose } from './syntax-diagnostics.js'
 
-/** Decodes a configuration file. An invalid byte becomes a diagnostic with its position. */
+/** Decodes a configuration file. A wrong encoding becomes a diagnostic about the whole file. */
 export function decodeFile(
   file: string,
   bytes: Uint8Array,
 ): { readonly ok: true; readonly text: string } | { readonly ok: false; readonly diagnostics: readonly Diagnostic[] } {
-  const decoded = tryDecodeText(bytes)
-  if (decoded.ok) return decoded
-  const { before, problem } = decoded
-  const syntaxProblem = {
-    code: 'encoding',
-    at: before.length,
-    message: `the file ${problem}`,
-    hint: 'save the file as UTF-8',
+  try {
+    return { ok: true, text: decodeText(bytes, 'the file') }
+  } catch (error) {
+    const at = { file, line: 1, column: 1 }
+    return { ok: false, diagnostics: [{ severity: 'error', code: 'encoding', at, message: errorMessage(error) }] }
   }
-  return { ok: false, diagnostics: [diagnose(file, new LineMap(before), syntaxProblem)] }
 }

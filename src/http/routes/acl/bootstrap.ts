@@ -4,7 +4,7 @@ import path from 'node:path'
 import { bootstrapAcl } from '../../../acl/store/index.js'
 import { readSmallFileBytes } from '../../../lib/fs/small-files.js'
 import { MusterError } from '../../../lib/errors.js'
-import { decodeLeniently } from '../../../lib/text/decode-text.js'
+import { decodeText } from '../../../lib/text/decode-text.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { readBootstrapSecret } from '../../request/acl-bodies.js'
@@ -44,6 +44,6 @@ async function bootstrap({ catalog, clock, settings }: RouteDeps, { request }: A
 /** Parses the reset file. Content that is not a number counts as a wrong index. */
 function resetIndexIn(written: Buffer | undefined): number | undefined {
   if (written === undefined) return undefined
-  const text = decodeLeniently(written).trim()
+  const text = decodeText(written, resetFileName).trim()
   return /^\d{1,15}$/.test(text) ? Number(text) : 0
 }

@@ -30,7 +30,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the text of a configuration file',
       details:
-        'Includes its diagnostics. Secrets are masked with asterisks, and so are comments unless the token can read all keys.',
+        'Includes its diagnostics. Secrets are masked with asterisks, and so are comments unless the token can read all keys. `Text` is empty if the file contains a NUL character, because its secrets cannot be masked.',
       parameters: { path: 'One of the files that `/v1/agent/config` lists. Required.' },
       requires: agentRead(deps),
       filtersBy: 'nothing',

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { decodeFile, dotted, parseDocument } from '../../../../src/config/read/syntax/index.js'
+import { dotted, parseDocument } from '../../../../src/config/read/syntax/index.js'
 import type { ConfigFormat, Document, ListKeys } from '../../../../src/config/read/syntax/index.js'
 
 function parsed(text: string, format: ConfigFormat, listKeys?: ListKeys): Document {
@@ -175,26 +175,6 @@ t.test('a parsed config file locates keys and values by line and column, in JSON
   })
   t.strictSame(parsed('', 'json').locate(['a']), { line: 1, column: 1 })
   t.strictSame(parsed('\n {}', 'json').locate([]), { line: 2, column: 2 })
-})
-
-t.test('a config file is decoded as UTF-8, and the first invalid byte is reported with its location', async t => {
-  t.strictSame(decodeFile('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
-  const bad = (bytes: readonly number[]) => {
-    const result = decodeFile('f', Uint8Array.from(bytes))
-    return result.ok ? undefined : result.diagnostics[0]
-  }
-  t.match(bad([0x7b, 0x0a, 0x20, 0xff, 0x7d]), {
-    code: 'encoding',
-    at: { file: 'f', line: 2, column: 2 },
-    message: /0xff/,
-  })
-  t.match(
-    bad([0xef, 0xbb, 0xbf, 0xef, 0xbf, 0xbd, 0xc3, 0xa9, 0xe9]),
-    { at: { line: 1, column: 3 }, message: /0xe9/ },
-    'behind a byte order mark and a real U+FFFD',
-  )
-  t.match(bad([0x7b, 0xe2, 0x82]), { at: { line: 1, column: 2 } }, 'a character cut short')
-  t.strictSame(decodeFile('f', Uint8Array.of(0xff, 0xfe, 0x7b, 0x00)), { ok: true, text: '{' })
 })
 
 t.test('every JSON and HCL config file in the Consul conformance test cases can be parsed', async t => {
