@@ -2,7 +2,6 @@ import { MusterError, errorCode } from '../lib/errors.js'
 import { flagIsSet, parseFlags, type FlagSpec } from '../lib/process/flags.js'
 import { didYouMean } from '../lib/text/hint.js'
 import { nearest } from '../lib/text/nearest.js'
-import { checkArgumentEncoding } from './input/argument-encoding.js'
 import { ignoredArgumentsNote, strayArguments } from './input/stray-arguments.js'
 import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
@@ -67,6 +66,15 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
       io.err(`  usage: muster ${command.usage}   (see muster ${entry.name} -h)\n`)
     return 1
   }
+}
+
+/** Node.js replaces invalid UTF-8 in arguments by U+FFFD. The error omits the argument, which may be a secret. */
+function checkArgumentEncoding(argv: readonly string[]): void {
+  const at = argv.findIndex(argument => argument.includes('\ufffd'))
+  if (at >= 0)
+    throw new MusterError('ENCODING', `argument ${at + 1} of the command is not UTF-8, or contains U+FFFD`, {
+      hint: 'use a UTF-8 locale; pass a binary value as @FILE or on standard input',
+    })
 }
 
 const helpFlag: FlagSpec = { name: 'h', aliases: ['help'], type: 'bool', help: '' }

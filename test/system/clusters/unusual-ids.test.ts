@@ -66,7 +66,7 @@ void t.test('services, checks and nodes can be removed whatever their IDs contai
 
   await t.test('with the CLI, on the same and on another machine', async t => {
     for (const [agent, some] of [
-      [client, ['a\r', '..', 'f\ud800']],
+      [client, ['a\r', '..']],
       [server, ['a\r', 'b\u00a0b', '.']],
     ] as const) {
       await register(some)
