@@ -121,7 +121,7 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
 /** `MUSTER_HTTP_ADDR` before `CONSUL_HTTP_ADDR`, trimmed; an empty variable counts as unset. */
 function variableValue(env: Io['env'], name: string): string | undefined {
   // A password may end in a space.
-  const clean = (value = ''): string => (name === 'HTTP_AUTH' ? value.replace(/^\ufeff|[\r\n]+$/g, '') : value.trim())
+  const clean = (value = ''): string => (name === 'HTTP_AUTH' ? value.replace(/[\r\n]+$/, '') : value.trim())
   return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(isNonEmpty)
 }
 
