@@ -9,7 +9,6 @@ import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { servicesInFiles } from './service-files.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
-import { wellFormed } from '../../lib/text/well-formed.js'
 
 interface ServiceOwner {
   readonly node: string
@@ -98,11 +97,11 @@ export const command: CliCommand = {
     const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
     const client = await ApiClient.connect(flags, io)
     const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
-    const localIds = new Set(Object.keys(services).map(wellFormed))
+    const localIds = new Set(Object.keys(services).map(localId => localId.toWellFormed()))
     let code = 0
     for (const one of ids) {
       const node = flagValue(flags, 'node')
-      const isOnAgent = localIds.has(wellFormed(one))
+      const isOnAgent = localIds.has(one.toWellFormed())
       const done =
         node === undefined && isOnAgent
           ? await deregister(client, io, one, undefined)

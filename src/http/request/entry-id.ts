@@ -1,6 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
 import { isAllowedInPath } from '../../lib/text/printable.js'
-import { wellFormed } from '../../lib/text/well-formed.js'
 import { unprintablePath } from './request-path.js'
 
 /**
@@ -10,7 +9,7 @@ import { unprintablePath } from './request-path.js'
  */
 export function entryId(rest: string, entries: { has(id: string): boolean; keys(): Iterable<string> }): string {
   if (entries.has(rest)) return rest
-  const found = rest.includes('\ufffd') ? [...entries.keys()].find(id => wellFormed(id) === rest) : undefined
+  const found = rest.includes('\ufffd') ? [...entries.keys()].find(id => id.toWellFormed() === rest) : undefined
   if (found !== undefined || isAllowedInPath(rest)) return found ?? rest
   throw new MusterError('HTTP_PARAMETER', unprintablePath, {
     status: 400,

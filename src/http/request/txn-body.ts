@@ -14,7 +14,6 @@ import {
 } from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
-import { wellFormed } from '../../lib/text/well-formed.js'
 
 /**
  * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.
@@ -34,7 +33,7 @@ const uint64: BodyReader<bigint> = (value, where) => {
 }
 
 /** Reads a string as valid UTF-8: a lone surrogate becomes U+FFFD, as in Go. */
-const utf8: BodyReader<string> = (value, where) => wellFormed(string(value, where))
+const utf8: BodyReader<string> = (value, where) => string(value, where).toWellFormed()
 
 /** Reads base64 bytes, with the error message of Go's decoder. */
 const base64: BodyReader<Buffer> = (value, where) => {

@@ -13,14 +13,13 @@ export function textForms(secret: string): readonly string[] {
   const url = new URL('http://host/')
   url.pathname = url.search = `/${secret}`
   url.password = secret
-  const wellFormed = Buffer.from(secret).toString()
   const forms = [
     // A diff puts a mark before each line.
     ...secret.split(/\r?\n/).filter(line => line.length >= shortestLine),
     ...[secret, secret.toLowerCase(), printable(secret), inJson(secret), inJson(inJson(secret))],
     // The JSON of Go, and so of templates.
     inJson(secret).replace(/[<>&]/g, char => `\\u00${char.charCodeAt(0).toString(16)}`),
-    ...[url.pathname.slice(1), url.search.slice(2), url.password, escape(wellFormed), unescape(secret)],
+    ...[url.pathname.slice(1), url.search.slice(2), url.password, escape(secret.toWellFormed()), unescape(secret)],
     new URLSearchParams({ '': secret }).toString().slice(1),
     // Node reads HTTP headers as Latin-1.
     Buffer.from(secret).toString('latin1'),
