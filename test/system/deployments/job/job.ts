@@ -62,8 +62,9 @@ export class Job {
     fs.mkdirSync(job.#path('fleet'))
     const createToken = fencedBlocks(readText(page), 'sh').find(({ text }) => text.includes('acl policy create'))
     if (createToken === undefined) throw new Error(`no script in ${page} creates the token`)
+    const script = createToken.text.replaceAll('/root/deploy.token', job.#path('deploy.token'))
     await job.succeed(
-      `git init -q; unset MUSTER_HTTP_TOKEN_FILE; export CONSUL_HTTP_TOKEN=${managementToken}\n${job.redirected(createToken.text)}`,
+      `git init -q; unset MUSTER_HTTP_TOKEN_FILE; export CONSUL_HTTP_TOKEN=${managementToken}\n${script}`,
     )
     return job
   }
@@ -97,7 +98,7 @@ export class Job {
   /** Runs a script that ends in `muster deploy`, to which it passes `flags`. */
   async deploy(script: string, flags: readonly string[]): Promise<JobResult> {
     const target = `-target=${machineRoot}/${deployDirectory}`
-    const { code, out, err } = await this.shell(`${script} "$@"`, [target, '-format=json', ...flags])
+    const { code, out, err } = await this.#shell(`${script} "$@"`, [target, '-format=json', ...flags])
     const command = [script, ...flags].join(' ')
     const output = `$ ${command}\n${err}exit code ${code}`
     if (code === null || !out.startsWith('{')) throw new Error(`the job hangs or has crashed:\n${output}`)
@@ -109,15 +110,8 @@ export class Job {
     process.kill(Number(readText(this.#path('pid'))), signal)
   }
 
-  /** Replaces the paths of the manual with those of this test. */
-  redirected(script: string): string {
-    return script
-      .replaceAll('/root/deploy.token', this.#path('deploy.token'))
-      .replaceAll(`/${deployDirectory}`, `${machineRoot}/${deployDirectory}`)
-  }
-
   /** The environment is empty, so that no variable of the caller redirects git, rsync or muster. */
-  shell(script: string, args: readonly string[] = []) {
+  #shell(script: string, args: readonly string[]) {
     const env = [
       `PATH=${this.#path('bin')}:${process.env.PATH ?? ''}`,
       `HOME=${this.#path('')}`,
@@ -132,7 +126,7 @@ export class Job {
   }
 
   async succeed(script: string, ...args: readonly string[]): Promise<string> {
-    const { code, out, err } = await this.shell(script, args)
+    const { code, out, err } = await this.#shell(script, args)
     if (code !== 0) throw new Error(`${script}\nexited with ${code}: ${out}${err}`)
     return out.trim()
   }
