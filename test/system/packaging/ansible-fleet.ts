@@ -14,7 +14,7 @@ const common = {
 const serverSettings = { ...common, encrypt: key, server: true, bootstrap_expect: 3 }
 export const web = { service: { name: 'web', port: 80 } }
 export const db = { service: { name: 'db', port: 5432, meta: { password } } }
-/** The settings of client agents before there were join tokens. */
+/** The settings of a client agent that gets a file of tokens instead of a join token. */
 export const withKey = { encrypt: key }
 export const withAcls = { muster_acl: true, muster_management_token: management }
 

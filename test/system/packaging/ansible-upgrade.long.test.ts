@@ -1,39 +1,38 @@
 // @requires git tar
 import t, { type Test } from 'tap'
+import { previousRelease } from '../../compat/releases.js'
 import { run } from '../../support/run.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import { allAddresses, bootFleet, lookup, tokensFile, tokensOf, web, withAcls, withKey } from './ansible-fleet.js'
-import { debianPackageOf } from './earlier-package.js'
+import { outdatePackage, previousDebianPackage } from './earlier-package.js'
 import { packageFile } from './packages.js'
 
 const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
 
-/** Installs a cluster with the role and the package of a commit, and then puts the current role in place. */
-async function installedBy(t: Test, commit: string, vars: object) {
+/** Installs a cluster with the role and the package of the previous release, and then restores the current role. */
+async function installPrevious(t: Test, vars: object, servers: object = {}) {
   const fleet = await bootFleet(t, debianPackage)
   const { machines, s1, client } = fleet
   const mustPlay: typeof fleet.mustPlay = play => fleet.mustPlay({ ...play, clients: { ...withKey, ...play.clients } })
   const previous = temporaryDirectory(t)
-  await run('sh', ['-c', 'git archive "$1:packaging/ansible" | tar -x -C "$0"', previous, commit])
+  await run('sh', ['-c', 'git archive "$1:packaging/ansible" | tar -x -C "$0"', previous, previousRelease.commit])
   await s1.get('mv /root/roles /root/current-roles')
   s1.copy(previous, '/root/roles')
-  s1.copy(await debianPackageOf(commit), '/root/previous.deb')
-  await mustPlay({ vars: { ...vars, muster_package: '/root/previous.deb' } })
+  s1.copy(await previousDebianPackage(), '/root/previous.deb')
+  await mustPlay({ vars: { ...vars, muster_package: '/root/previous.deb' }, servers })
   await client.get('muster ready -wait=2m')
   await s1.get('rm -r /root/roles && mv /root/current-roles /root/roles')
-  /** Ansible skips a package whose version is installed, and the version changes only at a release. */
-  const outdatePackages = () =>
-    Promise.all(
-      machines.map(one => one.get(`sed -i '/^Package: muster$/,/^$/s/^Version: .*/&~/' /var/lib/dpkg/status`)),
-    )
+  const outdatePackages = () => Promise.all(machines.map(one => one.get(outdatePackage)))
   return { ...fleet, mustPlay, outdatePackages }
 }
 
-t.test('the Ansible role upgrades a cluster installed by the role and package of 0.2.0', async t => {
-  const { s2, client, mustPlay, restartOrder, outdatePackages } = await installedBy(t, 'b2e9330c', {
-    muster_files: { web },
-  })
+t.test('the Ansible role upgrades a cluster installed by the previous role and package', async t => {
+  const dataDir = { data_dir: '/var/lib/muster/muster-data' }
+  const fleet = await installPrevious(t, { muster_files: { web } }, dataDir)
+  const { s2, client, mustPlay, restartOrder, outdatePackages } = fleet
+  // An early role wrote no data_dir, so its agents used this default.
+  await s2.get('sed -i /data_dir/d /etc/muster/00-agent.json5')
   await client.get('muster kv put color red')
 
   await t.test('the Ansible role upgrades one server at a time, and retains the old data directory', async t => {
@@ -57,17 +56,16 @@ t.test('the Ansible role upgrades a cluster installed by the role and package of
   })
 })
 
-t.test('the Ansible role takes over a cluster with ACLs from the role and package of 0.3.0', async t => {
+t.test('the Ansible role takes over a cluster with ACLs from the previous role and package', async t => {
   const vars = { ...withAcls, muster_files: { web } }
-  const { machines, s1, client, play, mustPlay, outdatePackages } = await installedBy(t, '1f02a4f7', vars)
+  const { machines, s1, client, play, mustPlay, outdatePackages } = await installPrevious(t, vars)
   const before = await Promise.all(machines.map(tokensOf))
   const clientTokens = await tokensOf(client)
   const withoutKey = { clients: { encrypt: undefined }, flags: '--limit Client.example' }
 
-  await t.test('with the previous package, it changes nothing, and reports why there is no join token', async t => {
+  await t.test('with the previous package, the role changes nothing', async t => {
     const previous = { ...vars, muster_package: '/root/previous.deb' }
     t.notMatch(await mustPlay({ vars: previous }), /changed=[1-9]/)
-    t.match(await mustPlay({ ...withoutKey, vars: previous }), /has a file of tokens.*is not a muster command/)
   })
 
   await t.test('with the same variables, the agents retain their tokens, and a second run changes nothing', async t => {

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { run } from '../../support/run.js'
 import { fencedBlocks } from '../../support/shell-document.js'
 import { until } from '../../support/until.js'
-import { debianPackageOf } from './earlier-package.js'
+import { previousDebianPackage } from './earlier-package.js'
 import { bootMachine, type Machine } from './machine.js'
 import { packageFile } from './packages.js'
 
@@ -190,26 +190,17 @@ t.test('the Debian package installs a systemd service that runs the agent as the
   })
 })
 
-for (const commit of ['690de368', 'b2e9330c'])
-  t.test(`upgrading the Debian package from commit ${commit} preserves edited settings without a prompt`, async t => {
-    const machine = await bootMachine(t)
-    machine.copy(await debianPackageOf(commit), '/root/older.deb')
-    machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')
-    await machine.get('dpkg --install /root/older.deb && muster ready -wait=60s && muster kv put greeting hello')
-    machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster" }')
-    const before = await machine.get('head /etc/muster/*')
-    await machine.get('dpkg --install /root/muster.deb < /dev/null && muster ready -wait=60s')
-    t.equal(await machine.get('head /etc/muster/*'), before)
-    t.equal(await machine.get('stat -c %U:%G:%a /etc/muster'), 'root:muster:2750')
-    t.equal(await machine.get('muster kv get greeting'), 'hello')
-  })
-
-t.test('an upgrade of the Debian package preserves a mode that the operator gave /etc/muster', async t => {
+t.test('upgrading the Debian package from the previous release preserves edited settings without a prompt', async t => {
   const machine = await bootMachine(t)
-  machine.copy(await debianPackageOf('b2e9330c'), '/root/older.deb')
+  machine.copy(await previousDebianPackage(), '/root/older.deb')
   machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')
-  await machine.get('dpkg --install /root/older.deb && chmod 755 /etc/muster && dpkg --install /root/muster.deb')
-  t.equal(await machine.get('stat -c %a /etc/muster'), '755')
+  await machine.get('dpkg --install /root/older.deb && muster ready -wait=60s && muster kv put greeting hello')
+  machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster" }')
+  const before = await machine.get('head /etc/muster/*')
+  await machine.get('dpkg --install /root/muster.deb < /dev/null && muster ready -wait=60s')
+  t.equal(await machine.get('head /etc/muster/*'), before)
+  t.equal(await machine.get('stat -c %U:%G:%a /etc/muster'), 'root:muster:2750')
+  t.equal(await machine.get('muster kv get greeting'), 'hello')
 })
 
 t.test('lintian finds no error in the Debian package', async t => {

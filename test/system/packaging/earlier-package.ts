@@ -1,14 +1,22 @@
 // @requires git git-history npm
 import fs from 'node:fs'
 import path from 'node:path'
+import { previousRelease } from '../../compat/releases.js'
 import { must } from './debian-root.js'
 
-export const debianPackageOf = (commit: string): Promise<string> => packageOf(commit, 'deb', '.deb')
+export const previousDebianPackage = (): Promise<string> => previousPackage('deb', '.deb')
 
-export const imageOf = (commit: string): Promise<string> => packageOf(commit, 'image', '-image.tar.gz')
+export const previousImage = (): Promise<string> => previousPackage('image', '-image.tar.gz')
 
-/** Builds a package of an earlier commit from the git history, once, and resolves with its path. */
-async function packageOf(commit: string, kind: string, suffix: string): Promise<string> {
+/**
+ * Appends `~` to the version of the installed Debian package. Ansible and apt skip a package whose version is
+ * installed, and the version changes only at a release.
+ */
+export const outdatePackage = `sed -i '/^Package: muster$/,/^$/s/^Version: .*/&~/' /var/lib/dpkg/status`
+
+/** Builds a package of the previous release from the git history, once, and resolves with its path. */
+async function previousPackage(kind: string, suffix: string): Promise<string> {
+  const { commit } = previousRelease
   const file = path.resolve('node_modules/.cache/muster', commit + suffix)
   if (fs.existsSync(file)) return file
   const nodes = (process.env.MUSTER_NODE?.split(path.delimiter) ?? []).map(node => `--node=${path.resolve(node)}`)
@@ -18,8 +26,6 @@ async function packageOf(commit: string, kind: string, suffix: string): Promise<
     git archive "$1" | tar -x -C "$work"
     cd "$work"
     npm ci
-    # The earliest commits have no --node flag.
-    grep -q -e --node tools/package.mjs || set -- "$1" "$2"
     node tools/package.mjs --kind=${kind} --platform=linux-${process.arch} "\${@:3}"
     install -D release/*${suffix} "$2"`
   await must('bash', ['-e', '-o', 'pipefail', '-c', script, '-', commit, file, ...nodes])

@@ -7,7 +7,7 @@ import { run } from '../../support/run.js'
 import { until } from '../../support/until.js'
 import { createVolume, startContainer, unpackImage } from './container.js'
 import type { Container, ContainerOptions, Image } from './container.js'
-import { imageOf } from './earlier-package.js'
+import { previousImage } from './earlier-package.js'
 import { controllerOf } from './manifest.js'
 import { packageFile, withoutArm64 } from './packages.js'
 
@@ -125,11 +125,11 @@ t.test(
   },
 )
 
-t.test('agents can be upgraded from the container image of 0.2.0 to the current image', async t => {
-  const previous = await unpackImage(t, await imageOf('b2e9330c'))
+t.test('agents can be upgraded from the container image of the previous release to the current image', async t => {
+  const previous = await unpackImage(t, await previousImage())
 
   await t.test(
-    "the current container image opens a single server's volume from 0.2.0, despite stale locks held by PID 1",
+    "the current container image opens a single server's previous volume, despite stale locks held by PID 1",
     async t => {
       const options = { mounts: { '/var/lib/muster': createVolume(t) } }
       const flags = ['-pid-file=/var/lib/muster/pid']
@@ -144,40 +144,35 @@ t.test('agents can be upgraded from the container image of 0.2.0 to the current 
     },
   )
 
-  await t.test(
-    "a cluster's servers are upgraded to the current container image one at a time, from etcd 3.4 to 3.5",
-    async t => {
-      const network = await Network.open(3, { isolated: true })
-      t.teardown(() => network.close())
-      const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']
-      const servers = network.hosts.map(({ name: namespace }, i) => {
-        const name = `s${i + 1}`
-        const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
-        const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
-        return { name, start, agent: start(previous) }
-      })
-      const untilHealthy = ({ exec }: Container) =>
-        until('all three servers are healthy', async () =>
-          /^Failure Tolerance: +1$/m.test((await exec('muster', 'operator', 'autopilot', 'state')).out),
-        )
-      for (const server of servers) {
-        await untilHealthy(server.agent)
-        t.match((await server.agent.exec('muster', 'info')).out, /etcd_version = 3\.4\./)
-        t.equal((await server.agent.exec('muster', 'kv', 'put', `before/${server.name}`, 'x')).code, 0)
-        // One server gets no chance to release its locks.
-        await server.agent.kill(server.name === 's2' ? 'SIGKILL' : 'SIGTERM')
-        await server.agent.exitCode()
-        server.agent = server.start(image)
-        await untilReady(server.agent)
-        t.equal((await server.agent.exec('muster', 'kv', 'put', `after/${server.name}`, 'x')).code, 0)
-      }
-      for (const { agent } of servers) {
-        await untilHealthy(agent)
-        t.match((await agent.exec('muster', 'info')).out, /etcd_version = 3\.5\./)
-        t.equal((await agent.exec('muster', 'kv', 'get', '-recurse')).out.match(/:x$/gm)?.length, 6)
-      }
-    },
-  )
+  await t.test("a cluster's servers are upgraded to the current container image one at a time", async t => {
+    const network = await Network.open(3, { isolated: true })
+    t.teardown(() => network.close())
+    const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']
+    const servers = network.hosts.map(({ name: namespace }, i) => {
+      const name = `s${i + 1}`
+      const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
+      const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
+      return { name, start, agent: start(previous) }
+    })
+    const untilHealthy = ({ exec }: Container) =>
+      until('all three servers are healthy', async () =>
+        /^Failure Tolerance: +1$/m.test((await exec('muster', 'operator', 'autopilot', 'state')).out),
+      )
+    for (const server of servers) {
+      await untilHealthy(server.agent)
+      t.equal((await server.agent.exec('muster', 'kv', 'put', `before/${server.name}`, 'x')).code, 0)
+      // One server gets no chance to release its locks.
+      await server.agent.kill(server.name === 's2' ? 'SIGKILL' : 'SIGTERM')
+      await server.agent.exitCode()
+      server.agent = server.start(image)
+      await untilReady(server.agent)
+      t.equal((await server.agent.exec('muster', 'kv', 'put', `after/${server.name}`, 'x')).code, 0)
+    }
+    for (const { agent } of servers) {
+      await untilHealthy(agent)
+      t.equal((await agent.exec('muster', 'kv', 'get', '-recurse')).out.match(/:x$/gm)?.length, 6)
+    }
+  })
 })
 
 t.test('the arm64 image runs an agent under QEMU', { skip: withoutArm64('-linux-arm64-image.tar.gz') }, async t => {

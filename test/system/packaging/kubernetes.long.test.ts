@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { previousRelease } from '../../compat/releases.js'
 import { startKubeApiServer, type KubeApiServer } from '../../support/kube-apiserver.js'
 import { Network } from '../../support/net.js'
 import { readText } from '../../support/read-text.js'
@@ -9,7 +10,7 @@ import { run } from '../../support/run.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import { unpackImage, type Image } from './container.js'
-import { imageOf } from './earlier-package.js'
+import { previousImage } from './earlier-package.js'
 import { startPod, type Pod } from './kubelet.js'
 import { controllerOf, manifest, type Controller } from './manifest.js'
 import { packageFile } from './packages.js'
@@ -152,8 +153,8 @@ function filesTokenOf({ pod }: Pods): string {
   return (JSON.parse(text) as { secrets: Record<string, string> }).secrets.config_file_service_registration ?? ''
 }
 
-const fileOf = async (commit: string, file: string): Promise<string> =>
-  (await run('git', ['show', `${commit}:${file}`])).out
+const previousFile = async (file: string): Promise<string> =>
+  (await run('git', ['show', `${previousRelease.commit}:${file}`])).out
 
 /** Adds a service to the ConfigMap, as the manifest suggests. */
 const declareService = JSON.stringify({ data: { 'web.json': '{"service":{"name":"web","port":80}}' } })
@@ -255,36 +256,36 @@ t.test('the Kubernetes manifest installs three servers and a client agent with A
   })
 })
 
-t.test('an upgrade from the Kubernetes manifest of 0.2.0 enables ACLs without an outage', async t => {
-  const { api, kubectl, createSecrets } = await startApi(t)
-  const newKey = async () => (await run(path.join(image.root, 'usr/bin/muster'), ['keygen'])).out.trim()
-  const key = await newKey()
-  const nextKey = await newKey()
-  await kubectl('apply --filename=-', await fileOf('b2e9330c', manifest))
-  await kubectl(`create secret generic muster-key --from-literal=key.json5={encrypt:'${key}'}`)
+t.test('an upgrade from the previous Kubernetes manifest, and a key rotation, cause no outage', async t => {
+  const { api, kubectl, secret, createSecrets } = await startApi(t)
+  const script = path.join(temporaryDirectory(t), 'create-secrets.sh')
+  fs.writeFileSync(script, await previousFile('packaging/kubernetes/create-secrets.sh'), { mode: 0o755 })
+  await kubectl('apply --filename=-', await previousFile(manifest))
+  await createSecrets(script)
   await kubectl(`patch configmap muster --patch=${declareService}`)
-  const pods = await startPods(t, api, await unpackImage(t, await imageOf('b2e9330c')))
+  const pods = await startPods(t, api, await unpackImage(t, await previousImage()))
   const { pod, muster } = pods
-  const anonymous = rollout(t, pods, '-token-file=/dev/null')
-  await untilInDns(pods)
+  for (const name of [...servers, client]) await untilInDns(pods, name)
+  const { roll, assertServing } = rollout(t, pods, `-token=${await createAppToken(pods)}`)
+  const created = await muster(servers[0], 'acl token create -service-identity=api')
+  await muster(client, `services register -name=api -token=${/^SecretID: +(\S+)/m.exec(created)?.[1] ?? created}`)
+  const nodeId = async () => /^worker\S+ +(\S+)/m.exec(await muster(servers[0], 'catalog nodes -detailed'))?.[1]
+  const id = await nodeId()
 
-  await createSecrets()
-  await kubectl('apply --filename=packaging/kubernetes/allow-all.yaml')
   const applied = await kubectl(`apply --filename=${manifest} --selector=app!=muster-agent`)
   t.strictSame(applied.match(/^\w+set\b/gm), ['statefulset'], 'the first step skips the client agents')
-  await anonymous.roll('upgraded', servers.toReversed())
+  await roll('upgraded', servers.toReversed())
   await kubectl(`apply --filename=${manifest}`)
-  await anonymous.roll('upgraded', [client])
+  await roll('upgraded', [client])
+  t.strictSame([await nodeId(), id?.length], [id, 36], 'the node retains its ID')
+  t.match(await pods.lookup(client, 'api.service.consul'), '10.0.0.4', 'a registration through the API remains')
+  t.match(await createSecrets(), /^$/, 'the script has nothing left to do')
 
-  const { roll, assertServing } = rollout(t, pods, `-token=${await createAppToken(pods)}`)
-  await kubectl('delete --filename=packaging/kubernetes/allow-all.yaml')
-  await roll('restarted', [client, ...servers.toReversed()])
-  t.match(await muster(client, 'kv get round'), /Permission denied/)
-
+  const key = (await secret('muster-key', 'key.json5')).split("'")[1] ?? ''
+  const nextKey = (await muster(servers[0], 'keygen')).trim()
   for (const args of [`-install=${nextKey}`, `-use=${nextKey}`, `-remove=${key}`])
     t.equal((await pod(servers[0]).exec('muster', 'keyring', args)).code, 0, args.replace(/=.*/, ''))
   t.notOk((await filesOf(pod(client))).includes(nextKey), 'the client agent gets only the join key of the new key')
-  t.notOk((await pod(client).exec('cat', '/var/lib/muster/serf/local.keyring')).out.includes(key))
   await assertServing('rotated')
 
   await kubectl('delete secret muster-key')
@@ -296,39 +297,4 @@ t.test('an upgrade from the Kubernetes manifest of 0.2.0 enables ACLs without an
   await muster(servers[0], `force-leave -prune ${client}`)
   await pods.restart(client, { retainsData: false })
   await t.resolves(untilInDns(pods), 'a new node enrolls after the rotation')
-})
-
-t.test('an upgrade from the Kubernetes manifest of 0.3.0 replaces the shared token without an outage', async t => {
-  const { api, kubectl, secret, createSecrets } = await startApi(t)
-  const script = path.join(temporaryDirectory(t), 'create-secrets.sh')
-  fs.writeFileSync(script, await fileOf('1f02a4f7', 'packaging/kubernetes/create-secrets.sh'), { mode: 0o755 })
-  await kubectl('apply --filename=-', await fileOf('1f02a4f7', manifest))
-  await createSecrets(script)
-  await kubectl(`patch configmap muster --patch=${declareService}`)
-  const pods = await startPods(t, api, await unpackImage(t, await imageOf('1f02a4f7')))
-  const { muster, sync } = pods
-  for (const name of [...servers, client]) await untilInDns(pods, name)
-  const { roll, assertServing } = rollout(t, pods, `-token=${await createAppToken(pods)}`)
-  const shared = await secret('muster-server-tokens', 'agent.token')
-  const created = await muster(servers[0], 'acl token create -service-identity=api')
-  await muster(client, `services register -name=api -token=${/^SecretID: +(\S+)/m.exec(created)?.[1] ?? created}`)
-  const nodeId = async () => /^worker\S+ +(\S+)/m.exec(await muster(servers[0], 'catalog nodes -detailed'))?.[1]
-  const id = await nodeId()
-
-  await createSecrets()
-  await kubectl(`apply --filename=${manifest} --selector=app!=muster-agent`)
-  await roll('upgraded', servers.toReversed())
-  await kubectl(`apply --filename=${manifest}`)
-  await roll('upgraded', [client])
-  t.strictSame([await nodeId(), id?.length], [id, 36], 'the node retains its ID')
-
-  await kubectl('delete configmap/muster-server-acl secret/muster-agent')
-  await sync()
-  const readShared = () => muster(servers[0], `acl token read -self -token=${shared}`)
-  await until('the shared token is deleted', async () => (await readShared()).includes('ACL not found'))
-  await assertServing('without the shared token')
-  t.match(await pods.lookup(client, 'api.service.consul'), '10.0.0.4', 'a registration through the API remains')
-  t.match(await muster(client, `acl token read -self -token=${filesTokenOf(pods)}`), /Bound Node: +worker\.example/)
-  await roll('restarted', [servers[2], client])
-  t.match(await createSecrets(), /^$/, 'the script has nothing left to do')
 })

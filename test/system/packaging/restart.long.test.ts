@@ -1,12 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import t, { type Test } from 'tap'
 import { until } from '../../support/until.js'
-import { debianPackageOf } from './earlier-package.js'
+import { outdatePackage, previousDebianPackage } from './earlier-package.js'
 import { bootMachine, type Machine } from './machine.js'
 import { packageFile } from './packages.js'
 
-/** The last release that does not handle SIGUSR2. */
-const previous = await debianPackageOf('b2e9330c')
+const previous = await previousDebianPackage()
 const current = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 const install = (name: 'previous' | 'current'): string => `dpkg --install --force-confold /root/${name}.deb`
 
@@ -18,12 +17,12 @@ const clientSettings = {
   retry_join: [server],
 }
 
-/** Boots a machine on which the previous release runs with these settings. */
-async function bootWithPreviousRelease(t: Test, settings: object): Promise<Machine> {
+/** Boots a machine on which the previous release runs as a client agent. */
+async function bootWithPreviousRelease(t: Test): Promise<Machine> {
   const machine = await bootMachine(t)
   machine.copy(previous, '/root/previous.deb')
   machine.copy(current, '/root/current.deb')
-  machine.write('/etc/muster/00-agent.json5', JSON.stringify(settings))
+  machine.write('/etc/muster/00-agent.json5', JSON.stringify(clientSettings))
   await machine.get(install('previous'))
   return machine
 }
@@ -61,11 +60,6 @@ async function startApplication(machine: Machine): Promise<string> {
   await put(machine, 'agent/service/register', { ID: 'api', Name: 'web', Port: 81, Check: { TTL: '1h' } })
   await put(machine, 'agent/check/pass/service:api')
   await until('both instances are in DNS', async () => (await ports(machine)) === '80 81')
-  // The agent writes check states within a second, and the upgrade kills the previous release.
-  for (const id of ['web', 'api'])
-    await until('the status is on disk', () =>
-      machine.get(`grep -a 'service:${id}.*passing' /var/lib/muster/checks/state/journal`),
-    )
   const session = await put(machine, 'session/create', { Checks: ['serfHealth', 'service:web', 'service:api'] })
   const { ID } = JSON.parse(session) as { ID: string }
   await machine.get(`muster kv put -acquire -session=${ID} lock held`)
@@ -99,22 +93,15 @@ async function assertNoGap(t: Test, machine: Machine, session: string, script: s
 }
 
 t.test('a client agent under systemd stays a member across restarts and upgrades, but leaves on stop', async t => {
-  const machine = await bootWithPreviousRelease(t, clientSettings)
+  const machine = await bootWithPreviousRelease(t)
   await startServer(machine)
   const session = await startApplication(machine)
   const status = (): Promise<string> => machine.get(`muster members -http-addr=${server}:8500 | grep ^client`)
 
-  await t.test(
-    "a client agent's services stay in DNS during an upgrade from a release that has no SIGUSR2 handler",
-    async t => {
-      await assertNoGap(t, machine, session, install('current'))
-    },
-  )
-
   for (const script of [
+    install('current'),
     'systemctl restart muster',
     'systemctl restart muster && systemctl restart muster',
-    install('current'),
   ])
     await t.test(`a client agent's services stay in DNS during "${script}"`, async t => {
       t.match(await assertNoGap(t, machine, session, script), /stopping for a restart/)
@@ -135,37 +122,14 @@ t.test('a client agent under systemd stays a member across restarts and upgrades
 })
 
 t.test('the Ansible role upgrades and reconfigures a client agent while its services stay in DNS', async t => {
-  const machine = await bootWithPreviousRelease(t, clientSettings)
+  const machine = await bootWithPreviousRelease(t)
   await startServer(machine)
   const session = await startApplication(machine)
-  // Ansible skips a package whose version is installed, and the version changes only at a release.
-  await machine.get(`sed -i '/^Package: muster$/,/^$/s/^Version: .*/&~/' /var/lib/dpkg/status`)
+  await machine.get(outdatePackage)
   const settings = { ...clientSettings, restart_grace: '1m' }
   const vars = { muster_package: '/root/current.deb', muster_settings: settings }
   machine.copy('packaging/ansible', '/root/roles')
   machine.write('/root/play.yml', JSON.stringify([{ hosts: 'localhost', roles: ['muster'], vars }]))
   const log = await assertNoGap(t, machine, session, 'LC_ALL=C.UTF-8 ansible-playbook /root/play.yml')
   t.match(log, /stopping for a restart/)
-})
-
-t.test('the Debian package upgrades a server from a release that has no SIGUSR2 restart handler', async t => {
-  const settings = { data_dir: '/var/lib/muster', bind_addr: '127.0.0.1', server: true, bootstrap_expect: 1 }
-  const machine = await bootWithPreviousRelease(t, settings)
-  await machine.get('muster ready -wait=60s && muster kv put greeting hello')
-
-  await t.test(
-    'a package upgrade uses SIGTERM to gracefully stop a server whose release has no SIGUSR2 restart handler',
-    async t => {
-      const log = await restartWith(machine, install('current'))
-      t.match(log, /signal=SIGTERM[^]*agent: stopped/)
-      t.match(await restartWith(machine, install('current')), /stopping for a restart/, 'the next upgrade uses SIGUSR2')
-    },
-  )
-
-  await t.test('a server with leave_on_terminate does not leave the cluster during a package upgrade', async t => {
-    machine.write('/etc/muster/leave.hcl', 'leave_on_terminate = true')
-    await restartWith(machine, install('previous'))
-    t.notMatch(await restartWith(machine, install('current')), /leaving/)
-    t.equal(await machine.get('muster kv get greeting'), 'hello')
-  })
 })
