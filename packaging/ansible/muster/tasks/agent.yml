@@ -74,13 +74,6 @@
     mode: '0600'
   when: muster_removed.results | length > 0
 
-# After too many failed starts, systemd rejects the next one, although the settings may now be correct.
-- name: Reset the count of failed starts
-  ansible.builtin.command: systemctl reset-failed muster
-  changed_when: false
-  failed_when: false
-  when: muster_state.stdout == 'stopped'
-
 - name: Start or restart the agent, and enable it
   ansible.builtin.systemd:
     name: muster

@@ -37,14 +37,6 @@
     dest: /var/cache/muster.deb
     mode: '0644'
 
-# The file can be missing under --check.
-- name: Read the version of the package
-  ansible.builtin.shell: '[ ! -e /var/cache/muster.deb ] || dpkg-deb --field /var/cache/muster.deb Version'
-  register: muster_package_version
-  changed_when: false
-  check_mode: false
-  when: muster_host.server
-
 - name: Create the role's directory
   ansible.builtin.file:
     path: '{{ muster_state_dir }}'

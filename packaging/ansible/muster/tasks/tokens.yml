@@ -13,15 +13,15 @@
     muster_orphans: "{{ muster_token_requests | rejectattr('server') | map(attribute='name') | list }}"
   when: muster_is_last_batch and muster_orphans | length > 0
 
-# Prints a join token, or else a file of tokens that is the same every time. A cluster without encryption, or with a
-# server of 0.3.0 or earlier, cannot create join tokens.
+# Prints a join token, or else a file of tokens that is the same every time. A cluster without encryption cannot
+# create join tokens.
 - name: Get the tokens
   ansible.builtin.shell: |
     {% if muster_request.enrolls %}
     result=$({{ muster_cli }} join-token create -node={{ muster_request.node | quote }} -ttl=1h -description=Ansible 2>&1) &&
       { echo "$result" | grep '^muster1_'; exit; }
     echo "$result" >&2
-    echo "$result" | grep -q -e 'join tokens need' -e 'is not a muster command' -e 'code: 404' || exit
+    echo "$result" | grep -q 'join tokens need' || exit
     {% endif %}
     {{ muster_cli }} acl agent-tokens -node={{ muster_request.node | quote }}
   delegate_to: '{{ muster_request.server }}'

@@ -12,10 +12,7 @@ muster_acl_settings:
        | combine({'tokens': {'initial_management': muster_management_token}} if muster_needs_initial_token else {}) }}
 # `master` is another name of the same key.
 muster_needs_initial_token: '{{ muster_host.server and muster_settings.acl.tokens.master is not defined }}'
-# An earlier package would reject the key.
-muster_needs_snapshot_directory: >-
-  {{ muster_host.server and muster_declared.snapshots.directory is not defined
-     and muster_package_version.stdout | default('0', true) is version('0.4.0', '>=') }}
+muster_needs_snapshot_directory: '{{ muster_host.server and muster_declared.snapshots.directory is not defined }}'
 muster_settings_file: >-
   {{ {'data_dir': muster_previous_data_dir.stdout}
      | combine({'snapshots': {'directory': '/var/backups/muster'}} if muster_needs_snapshot_directory | bool else {})
