@@ -35,15 +35,6 @@ if ! echo "$existing" | grep -qx secret/muster-server-tokens; then
 } } }
 JSON
   kubectl "$@" create secret generic muster-server-tokens --from-file="$work/servers"
-elif echo "$existing" | grep -qx secret/muster-agent; then
-  # The servers of 0.3.0 also use the token that its client agents share, which the upgrade deletes.
-  shared=$(kubectl "$@" get secret muster-server-tokens "$(file agent.token)")
-  management=$(kubectl "$@" get secret muster-server-tokens "$(file management.token)")
-  settings=$(kubectl "$@" get secret muster-server-tokens "$(file tokens.json5)")
-  echo "s/$shared/$management/g" > "$work/replace"
-  encoded=$(printf '%s\n' "$settings" | sed -f "$work/replace" | base64 | tr -d '\n')
-  echo "{\"data\": {\"tokens.json5\": \"$encoded\"}}" > "$work/patch"
-  kubectl "$@" patch secret muster-server-tokens --patch-file="$work/patch"
 fi
 
 if ! echo "$existing" | grep -qx secret/muster-join; then

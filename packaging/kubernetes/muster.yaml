@@ -31,7 +31,6 @@ data:
       retry_interval: "3s",
     }
 ---
-# Separate from the ConfigMap above, which the pods of a release without ACLs still mount during an upgrade.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: muster-acl, namespace: muster }
@@ -175,10 +174,6 @@ spec:
               - configMap: { name: muster }
               - configMap: { name: muster-acl }
               - configMap: { name: muster-join }
-              # Left by the manifest of 0.3.0. It declares the token that its agents share until they have enrolled.
-              - configMap: { name: muster-server-acl, optional: true }
-              - configMap: { name: muster-allow-all, optional: true }
-              - configMap: { name: muster-no-server-tokens, optional: true }
               - secret: { name: muster-key }
               - secret: { name: muster-server-tokens }
               - secret: { name: muster-join }
@@ -267,5 +262,4 @@ spec:
             sources:
               - configMap: { name: muster }
               - configMap: { name: muster-acl }
-              - configMap: { name: muster-allow-all, optional: true }
               - secret: { name: muster-join }
