@@ -44,7 +44,6 @@ runs:
             elif [ -n "$line" ]; then compgen -G "$line" | LC_ALL=C sort || echo "$line"; fi
           done <<< "$1"
         }
-        # An earlier release rejects the flags that it does not know, so only those in use are passed.
         args=()
         if [ -n "$EACH" ]; then args+=("-each=$EACH"); fi
         if [ -n "$STRICT" ]; then args+=("-strict=$STRICT"); fi
