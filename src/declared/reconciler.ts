@@ -157,7 +157,7 @@ export class Reconciler {
     return agreement
   }
 
-  /** Every server adds to the history, since the one that writes may run an earlier release. */
+  /** Every server adds to the history, whether or not it is the one that writes. */
   async #remember(hashes: readonly bigint[]): Promise<void> {
     const { catalog } = this.#deps
     const { section } = this.kind

@@ -5,7 +5,7 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 
-/** Stores the advertised address once it has been seen on an interface of this machine. 0.4.0 reads this file too. */
+/** Stores the advertised address once it has been seen on an interface of this machine. */
 const addressFile = (dataDir: string): string => path.join(dataDir, 'local-address')
 const choiceFile = (dataDir: string): string => path.join(dataDir, 'local-interface.json')
 

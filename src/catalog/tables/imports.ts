@@ -16,7 +16,7 @@ export interface ImportReads {
   get(): ImportRecord | undefined
 }
 
-/** Holds the import record. The imported objects themselves are not marked, so older servers read them. */
+/** Holds the import record. The imported objects themselves are not marked. */
 export class ImportTable implements Table<ImportReads>, ImportReads {
   readonly prefix = 'imports'
   readonly reads: ImportReads = this

@@ -32,7 +32,7 @@ export interface OriginReads {
   readonly topics: { all(): Topic }
 }
 
-/** Marks the objects that config files own. The objects themselves are unchanged, so older servers read them. */
+/** Marks the objects that config files own. The objects themselves are unchanged. */
 export class OriginTable implements Table<OriginReads>, OriginReads {
   readonly prefix = 'origin'
   readonly reads: OriginReads = this

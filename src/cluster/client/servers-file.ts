@@ -41,7 +41,7 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
     const cluster = next
     next = undefined
     if (cluster === undefined) return
-    // The file is a list, which earlier releases read too.
+    // The stored format is a list, so each entry repeats the lease and the cluster ID.
     const { leaseMs, clusterId } = cluster
     const servers = cluster.servers.map(server => ({ ...server, leaseMs, clusterId }))
     try {

@@ -53,7 +53,7 @@ function releaseUnusedId(draft: CatalogDraft, { nodeId }: Enrollment): void {
 
 /**
  * Prepares to overwrite the record of a node name with one for `nodeId`. The removal of another machine moves to a name
- * under which nothing can enroll. Servers of earlier releases find it there by its ID too.
+ * under which nothing can enroll.
  */
 export function vacateRecord(draft: CatalogDraft, record: Enrollment, nodeId: string): void {
   releaseUnusedId(draft, record)

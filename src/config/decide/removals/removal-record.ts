@@ -6,7 +6,7 @@ import { pastEvent } from '../deployment.js'
 import { entryKey } from './declared-entries.js'
 import type { EntryState, UnfinishedFiles } from './entry-state.js'
 
-/** The record's key among the last valid versions. Earlier releases treat it as a deleted file and remove it. */
+/** The record's key among the last valid versions. */
 export const removalRecordKey = '-removals'
 
 /** A previous version of a file, some of whose entries are held. */

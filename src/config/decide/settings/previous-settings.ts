@@ -4,7 +4,7 @@ import { formatOf } from '../../read/listing.js'
 import type { ConfigFormat } from '../../read/syntax/index.js'
 import { removalRecordKey } from '../removals/removal-record.js'
 
-/** The record's key among the last valid versions. Earlier releases treat it as a deleted file and remove it. */
+/** The record's key among the last valid versions. */
 export const previousSettingsKey = '-settings'
 
 const setups = ['none', 'join', 'init'] as const
