@@ -150,7 +150,7 @@ export const commandNotes = {
     'reports all diagnostics in one pass, with file, line and column; `-format` selects text, json, github, sarif or junit; `-strict` also fails on warnings; can read standard input',
   'reload': 'waits for the result; if the configuration has errors, prints their positions and exits with 1',
   'kv delete':
-    'rejects `-recurse` without a prefix, which is usually an unset shell variable; pass `""` to delete all keys',
+    'rejects `-recurse` without a prefix, which is usually an unset shell variable; pass `-all` to delete all keys',
   'keyring': 'same as `/v1/operator/keyring`',
   'debug':
     'the archive contains no KV values, tokens or passwords; `-output` uses the same file names; has no `-since`',

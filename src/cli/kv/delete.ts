@@ -2,6 +2,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { allFlag, checkAllFlag } from './all-flag.js'
 import { keyArgument, kvWrite } from './keys.js'
 
 export const command: CliCommand = {
@@ -10,12 +11,14 @@ export const command: CliCommand = {
   examples: [
     ['muster kv delete app/color', 'one key'],
     ['muster kv delete -recurse app/', 'all keys with a prefix'],
+    ['muster kv delete -recurse -all', 'every key'],
     ['muster kv delete -cas -modify-index=42 app/color', 'only if the key has not changed'],
   ],
   flags: [
     { name: 'cas', type: 'bool', help: "delete only if the key's ModifyIndex is -modify-index" },
     { name: 'modify-index', type: 'string', placeholder: 'N', help: 'expected ModifyIndex, for -cas' },
-    { name: 'recurse', type: 'bool', help: 'delete all keys that begin with the prefix; "" means every key' },
+    { name: 'recurse', type: 'bool', help: 'delete all keys that begin with the prefix' },
+    allFlag,
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,
@@ -27,6 +30,7 @@ export const command: CliCommand = {
       io.err(`${usageError}\n`)
       return 1
     }
+    if (flagIsSet(flags, 'recurse')) checkAllFlag(flags, flags.positional[0] ?? '')
     const client = await ApiClient.connect(flags, io)
     if (flagIsSet(flags, 'recurse')) {
       await kvWrite(client, 'DELETE', key, { recurse: '' })
@@ -48,8 +52,8 @@ function validateUsage(flags: ParsedFlags, key: string): string | undefined {
   const cas = flagIsSet(flags, 'cas')
   const recurse = flagIsSet(flags, 'recurse')
   const index = flagValue(flags, 'modify-index')
-  // A missing prefix is more likely an unset shell variable than a request to delete every key.
-  if (flags.positional.length === 0 || (key === '' && !recurse)) return 'Error! Missing KEY argument'
+  if (flagIsSet(flags, 'all') && !recurse) return 'Cannot specify -all without -recurse!'
+  if (key === '' && !recurse) return 'Error! Missing KEY argument'
   if (flags.positional.length > 1) return `Error! Too many arguments (expected 1, got ${flags.positional.length})`
   if (cas && recurse) return 'Cannot specify both -cas and -recurse!'
   if (!cas && index !== undefined) return 'Cannot specify -modify-index without -cas!'

@@ -26,6 +26,9 @@ interface KvPairJson {
 /** Strips a leading slash, which users often type although keys never start with one. */
 export const keyArgument = (text: string | undefined): string => (text ?? '').replace(/^\//, '')
 
+/** Whether a prefix is empty or has only slashes, as `"$APP/"` has when the variable is not set. */
+export const isWholeStore = (prefix: string): boolean => /^\/*$/.test(prefix)
+
 export const kvPath = (key: string): string => `/v1/kv/${pathSegment(key)}`
 
 /**

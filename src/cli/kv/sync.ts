@@ -11,6 +11,7 @@ import { readOrigins } from '../api/origins.js'
 import type { CliCommand } from '../command.js'
 import { errorLines } from '../output/error-lines.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { allFlag, checkAllFlag } from './all-flag.js'
 import { keyArgument, kvQuery } from './keys.js'
 import { planSync, readKeyFiles, type KeyChange } from './sync-plan.js'
 import { writeChanges, type SyncProgress } from './sync-write.js'
@@ -32,7 +33,7 @@ export const command: CliCommand = {
   flags: [
     { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
     { name: 'delete', type: 'bool', help: 'delete the keys under PREFIX that have no file' },
-    ...[formatFlag, ...clientFlags, ...serverFlags, ...tenancyFlags],
+    ...[allFlag, formatFlag, ...clientFlags, ...serverFlags, ...tenancyFlags],
   ],
   async run(flags, io) {
     const json = wantsJson(flags)
@@ -71,10 +72,13 @@ async function compare(client: ApiClient, flags: ParsedFlags, cwd: string) {
   // An empty argument is more likely an unset shell variable than the whole KV store.
   if (directory === '' || given === '' || more.length > 0)
     throw new MusterError('USAGE', 'a directory and a prefix are required', { hint: 'the prefix of all keys is /' })
+  const deletes = flagIsSet(flags, 'delete')
+  if (flagIsSet(flags, 'all') && !deletes)
+    throw new MusterError('USAGE', '-all has no effect without -delete', { hint: 'add -delete, or remove -all' })
+  if (deletes && !flagIsSet(flags, 'plan')) checkAllFlag(flags, given)
   const prefix = directoryPrefix(keyArgument(given))
   const maxValueSize = await valueLimit(client)
   const files = readKeyFiles({ path: path.resolve(cwd, directory), isDirectory: true, prefix, maxValueSize })
-  const deletes = flagIsSet(flags, 'delete')
   if (deletes && files.size === 0)
     throw new MusterError('CLI_DATA', `${directory} has no files, so nothing was deleted`, {
       hint: 'to delete all keys under the prefix, use "muster kv delete -recurse"',

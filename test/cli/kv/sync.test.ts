@@ -139,6 +139,14 @@ t.test('kv sync and the origins of keys, on an agent with ACLs and declared keys
     t.equal(await origins('mixed/a'), null)
     t.match((await cli(['explain', 'q.query'])).out, 'Note: the prepared query is declared at conf/data.json5:3\n')
   })
+
+  await t.test('the whole store can be planned without -all, and synced with it', async t => {
+    const directory = directoryOf(t, { top: '1' })
+    await cli(['kv', 'put', 'other/key', '1'])
+    t.match(await sync(directory, '/', '-delete', '-plan'), { code: 2, out: '- other/key\n' })
+    t.match(await sync(directory, '/', '-delete', '-all'), { code: 0, out: '- other/key\n' })
+    t.equal(await keysOf(''), 'mixed/declared\nmixed/locked\ntop\n')
+  })
 })
 
 t.test('kv sync reports the state of each change when a request fails midway', async t => {
