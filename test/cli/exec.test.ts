@@ -56,13 +56,14 @@ t.test("muster exec prints each node's output and exit code, and removes its own
   t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
-t.test('muster exec exits with 0 if no node responds, and with 1 for invalid arguments', async t => {
+t.test('muster exec exits with 2 if no node responds, and with 1 for invalid arguments', async t => {
   const agent = await startAgent(t, { dev: true })
   t.match(await muster(['exec', '-wait=200ms', 'true'], { agent }), {
-    code: 0,
+    code: 2,
     out: '0 / 0 node(s) completed / acknowledged\n',
+    err: /no node acknowledged.*disable_remote_exec/s,
   })
-  t.match(await muster(['exec', '-wait=200ms', '-'], { agent, input: 'echo a script' }), { code: 0 })
+  t.match(await muster(['exec', '-wait=200ms', '-'], { agent, input: 'echo a script' }), { code: 2 })
   for (const [args, message] of [
     [[], 'Must specify a command'],
     [['-tag=x', 'true'], 'tag filter without service'],
@@ -88,7 +89,7 @@ t.test('empty responses to blocking queries do not extend the -wait timeout of m
     await muster(['exec', '-wait=300ms', '-prefix=a ?', 'true'], {
       env: { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` },
     }),
-    { code: 0, out: '0 / 0 node(s) completed / acknowledged\n', err: '' },
+    { code: 2, out: '0 / 0 node(s) completed / acknowledged\n' },
   )
   t.match(stub.requests.at(-1), `DELETE /v1/kv/a%20%3F%2F${ID}%2F?recurse=`)
 })

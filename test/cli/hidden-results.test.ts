@@ -60,7 +60,7 @@ t.test('lists that ACLs have emptied', async t => {
         t.match(await cli(token, args), { out: /^$/, err: expected }, args.join(' '))
         t.match(await cli(token, [...args, '-format=json']), { out: /^(\[\]|\{\})\n$/, err: expected }, args.join(' '))
       }
-      t.match(await cli(token, ['kv', 'export']), { out: /^\[\]\n$/, err: expected })
+      t.match(await cli(token, ['kv', 'export']), { code: 1, out: /^\[\]\n$/, err: new RegExp(reason) })
     })
 
   await t.test('a command that searches a list does not claim that a hidden entry is absent', async t => {
@@ -73,6 +73,7 @@ t.test('lists that ACLs have emptied', async t => {
     t.equal((await cli(management, ['checks', '-state=warning'])).err, 'No check is warning.\n')
     t.equal((await cli(tenant, ['checks', '-state=warning'])).err, 'No check is warning.\n')
     t.equal((await cli(tenant, ['kv', 'get', '-recurse', 'other/'])).err, '')
+    t.strictSame(await cli('', ['kv', 'export', 'other/']), { code: 0, out: '[]\n', err: '' })
   })
 
   await t.test('a request without a token cannot learn whether hidden entries exist', async t => {

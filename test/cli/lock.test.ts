@@ -19,10 +19,10 @@ t.test('muster lock runs its child while it holds the lock, then removes its key
   t.strictSame(await entries(agent, 'jobs/a'), [])
   t.strictSame(await sessions(agent), [])
   t.match(await muster(['lock', 'jobs/a', 'exit 3'], { agent }), {
-    code: 0,
+    code: 2,
     err: 'Error running handler: exit status 3\n',
   })
-  t.match(await muster(['lock', '-child-exit-code', 'jobs/a', 'exit 3'], { agent }), { code: 2 })
+  t.match(await muster(['lock', '-child-exit-code=false', 'jobs/a', 'exit 3'], { agent }), { code: 0 })
   t.match(await muster(['lock', '-child-exit-code', '-shell=false', 'jobs/a', 'no-such-program-here'], { agent }), {
     code: 2,
     err: 'ENOENT',

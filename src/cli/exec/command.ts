@@ -7,6 +7,7 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
 import { announceJob, ExecReportReader, writeJob, type ExecJobSpec, type NodeFilter, type ExecReport } from './job.js'
+import { errorLines } from '../output/error-lines.js'
 import type { Io } from '../output/io.js'
 import { kvPath } from '../kv/keys.js'
 import { createSession } from '../lock/session.js'
@@ -21,7 +22,7 @@ export const command: CliCommand = {
   exits: [
     [0, 'the command succeeded on every node that acknowledged it'],
     [1, 'the command was not sent'],
-    [2, 'the command failed on at least one node'],
+    [2, 'the command failed on at least one node, or no node acknowledged it'],
   ],
   examples: [
     ['muster exec uptime', 'everywhere'],
@@ -188,5 +189,10 @@ async function printReports(reports: ExecReportReader, wait: number, { io, logVe
   }
   io.out(`${exits.size} / ${acknowledged.size} node(s) completed / acknowledged\n`)
   if (io.interrupted.aborted) return 1
+  if (acknowledged.size === 0) {
+    const hint = 'check the filters, and that the agents have "disable_remote_exec": false; slow agents need more -wait'
+    io.err(errorLines('Error', new MusterError('CLI_EXEC', 'no node acknowledged the command', { hint })))
+    return 2
+  }
   return exits.size === acknowledged.size && [...exits.values()].every(code => code === 0) ? 0 : 2
 }

@@ -1,13 +1,17 @@
+import { MusterError } from '../../lib/errors.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import { reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
-import { keyArgument, kvQuery } from './keys.js'
+import { isWholeStore, keyArgument, kvQuery } from './keys.js'
 
 export const command: CliCommand = {
   usage: 'kv export [options] [PREFIX]',
   description:
     'Prints keys with their flags and base64-encoded values as JSON, for "muster kv import". Locks are not exported.',
+  exits: [
+    [0, 'the keys were exported; if ACLs hide only some of the keys under PREFIX, a warning says so'],
+    [1, 'the request failed, or ACLs hide any key of the whole store, or all keys under PREFIX'],
+  ],
   examples: [
     ['muster kv export > backup.json', 'every key'],
     ['muster kv export app/', 'keys with a prefix'],
@@ -19,15 +23,21 @@ export const command: CliCommand = {
       return 1
     }
     const client = await ApiClient.connect(flags, io)
-    const { pairs, hidden, isFiltered } = await kvQuery(client, keyArgument(flags.positional[0]), { recurse: '' })
-    if (pairs.length === 0) reportEmpty(io, hidden)
-    else if (hidden !== undefined) io.err(`Warning: the export ${isFiltered ? 'is' : 'may be'} incomplete: ${hidden}\n`)
+    const prefix = keyArgument(flags.positional[0])
+    const { pairs, hidden, isFiltered } = await kvQuery(client, prefix, { recurse: '' })
     // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
       ({ key, flags: number, value }) =>
         `\t{\n\t\t"key": ${JSON.stringify(key)},\n\t\t"flags": ${number},\n\t\t"value": "${value.toString('base64')}"\n\t}`,
     )
     io.out(entries.length === 0 ? '[]\n' : `[\n${entries.join(',\n')}\n]\n`)
+    if (hidden === undefined) return 0
+    const message = `the export ${isFiltered ? 'is' : 'may be'} incomplete: ${hidden}`
+    if (pairs.length === 0 || isWholeStore(prefix))
+      throw new MusterError('CLI_ANSWER', message, {
+        hint: `use a token that has key_prefix ${JSON.stringify(prefix)} { policy = "read" }, or export a prefix that this token may read`,
+      })
+    io.err(`Warning: ${message}\n`)
     return 0
   },
 }

@@ -29,12 +29,12 @@ export const command: CliCommand = {
   examples: [
     ['muster lock jobs/nightly ./backup.sh', 'one backup at a time'],
     ['muster lock -n=3 -timeout=10s jobs/report ./report.sh', 'up to three; give up after 10 s'],
-    ['muster lock -child-exit-code -shell=false app/leader /usr/bin/app -serve', 'exit with 2 when the program fails'],
+    ['muster lock -shell=false app/leader /usr/bin/app -serve', 'run a program without a shell'],
   ],
   exits: [
-    [0, 'the program ran and exited'],
+    [0, 'the program succeeded, or the command was asked to stop it'],
     [1, 'the lock could not be acquired or was lost'],
-    [2, 'the program failed, with -child-exit-code'],
+    [2, 'the program failed'],
   ],
   flags: [
     { name: 'n', type: 'int', help: 'maximum number of lock holders (default 1)' },
@@ -62,7 +62,7 @@ export const command: CliCommand = {
       help: 'stop the program when the lock is unconfirmed for 9 s; with false, two can run at once (default true)',
     },
     { name: 'pass-stdin', type: 'bool', help: 'let the program read standard input' },
-    { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails' },
+    { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails (default true)' },
     { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
     { name: 'verbose', type: 'bool', help: 'print progress messages' },
     ...clientFlags,
@@ -227,7 +227,7 @@ async function runHolding(
   await cleanUp(lock, logVerbose)
   if (typeof first === 'string') return 1
   // A child that was signaled to stop does not count as failed, whatever its exit status.
-  return failure !== undefined && !child.wasTerminated() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
+  return failure !== undefined && !child.wasTerminated() && isOn(flags, 'child-exit-code') ? 2 : 0
 }
 
 async function tryAcquire(lock: DistributedLock, { renew }: LockSession, signal: AbortSignal): Promise<boolean> {

@@ -10,10 +10,14 @@ const emptyLength = 4
 /** Whether a body has no entries: `[]`, `{}`, `null` or nothing. */
 export const isEmptyBody = ({ length }: { readonly length: number }): boolean => length <= emptyLength
 
-const readsAll = ({ unrestricted, authorizer }: Caller, filtersBy: ResultFilter): boolean =>
-  unrestricted
+/** Whether the caller may read every possible entry. A request for a prefix has only the entries below that prefix. */
+const readsAll = (caller: Caller, filtersBy: ResultFilter, reads: readonly RequestedRead[] = []): boolean =>
+  caller.unrestricted
   || filtersBy === 'nothing'
-  || filtersBy.every(resource => resource === 'secrets' || authorizer.allowsAll(resource, 'read'))
+  || filtersBy.every(resource => {
+    const prefix = reads.find(read => read.resource === resource && read.isPrefix === true)?.name
+    return resource === 'secrets' || caller.authorizer.allowsAll(resource, 'read', prefix)
+  })
 
 const readsOfAnyName = (filtersBy: ResultFilter): readonly RequestedRead[] =>
   filtersBy === 'nothing' ? [] : filtersBy.flatMap(resource => (resource === 'secrets' ? [] : { resource }))
@@ -30,6 +34,6 @@ export const aclFilterHeaders = (
   reads?: readonly RequestedRead[],
 ): HeaderList => [
   ...(leftOut && caller.secret !== '' ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
-  ...(caller.secret === '' && !readsAll(caller, filtersBy) ? [mayBeFilteredHeader, 'true'] : []),
+  ...(caller.secret === '' && !readsAll(caller, filtersBy, reads) ? [mayBeFilteredHeader, 'true'] : []),
   ...(isEmpty ? hintHeaders(allFilteredHint(caller, reads ?? readsOfAnyName(filtersBy))) : []),
 ]

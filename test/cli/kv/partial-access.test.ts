@@ -13,10 +13,18 @@ void t.test('with access to only some keys', async t => {
     t.notMatch((await muster('', 'acl explain key:app/key read')).out, 'key_prefix')
   })
 
-  await t.test('kv export warns if ACLs hide keys', async t => {
+  await t.test('kv export fails if ACLs hide any key of the whole store, or all keys of a prefix', async t => {
     const rule = 'key_prefix "app/" { policy = "read" }'
     const whole = await muster(rule, 'kv export app/')
-    t.equal(whole.err, '')
-    t.match(await muster(rule, 'kv export'), { code: 0, out: whole.out, err: 'the export is incomplete' })
+    t.matchStrict(whole, { code: 0, err: /^$/ })
+    t.match(await muster(rule, 'kv export'), { code: 1, out: whole.out, err: /is incomplete.*key_prefix "" /s })
+    t.match(await muster('key "other" { policy = "read" }', 'kv export app/'), { code: 1, err: 'is incomplete' })
+    t.match(await muster(rule, 'kv export app/none/'), { code: 0, out: '[]\n', err: /^$/ })
+  })
+
+  await t.test('kv export warns if ACLs hide only some keys of a prefix', async t => {
+    await muster('key_prefix "" { policy = "write" }', 'kv put app/second value')
+    const partial = await muster('key "app/key" { policy = "read" }', 'kv export app/')
+    t.match(partial, { code: 0, out: '"app/key"', err: 'Warning: the export is incomplete' })
   })
 })
