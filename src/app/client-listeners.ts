@@ -9,7 +9,6 @@ import { pause } from '../lib/async/pause.js'
 import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 import type { Problem } from '../lib/problem.js'
 import type { Logger } from '../lib/telemetry/index.js'
-import { warnIfApiExposed } from './exposed-api-warning.js'
 
 const pollMs = 1000
 
@@ -45,7 +44,7 @@ export class ClientListeners {
    * @throws MusterError DNS_LISTEN, HTTP_LISTEN
    */
   async start(allowAbsent: boolean): Promise<void> {
-    const { settings, dns, http, log } = this.#deps
+    const { settings, dns, http } = this.#deps
     const kinds = (['dns', 'http', 'https'] as const).filter(kind => settings.ports[kind] >= 0)
     const all = new Set(kinds.flatMap(kind => settings.addresses[kind]))
     const absent = new Set<string>()
@@ -53,7 +52,6 @@ export class ClientListeners {
     if (absent.size === all.size) absent.clear()
     await dns.start(absent)
     await http.start(absent)
-    warnIfApiExposed(settings, http, log.child('http'))
     this.#polling = Promise.all(kinds.map(kind => this.#listenWhenAvailable(kind, absent)))
   }
 
@@ -83,7 +81,7 @@ export class ClientListeners {
   }
 
   async #tryListen(kind: ListenerKind, address: string): Promise<boolean> {
-    const { settings, dns, http, clock, log } = this.#deps
+    const { dns, http, clock, log } = this.#deps
     const subject = `${kind.toUpperCase()} on ${address}`
     try {
       await (kind === 'dns' ? dns.listen(address) : http.listen(kind, address))
@@ -98,7 +96,6 @@ export class ClientListeners {
     }
     this.#failures.delete(subject)
     log.child(kind).info('listening on an address that has appeared', { address })
-    if (kind !== 'dns') warnIfApiExposed(settings, http, log.child('http'))
     return true
   }
 }

@@ -125,6 +125,12 @@ export const agentFlags: readonly AgentFlag[] = [
     help: 'HCL settings that override all other sources. Repeatable',
   },
   { name: 'dev', type: 'bool', help: 'Development mode: keep all state in memory' },
+  { name: 'dry-run', type: 'bool', help: 'Start nothing, and exit with 1 if the configuration would prevent a start' },
+  boolFlag(
+    'insecure',
+    'insecure',
+    'Allow ports that admit other machines without a credential. Also: MUSTER_INSECURE=1',
+  ),
   stringFlag('data-dir', 'data_dir', 'FOLDER', 'Directory for agent state. Default: muster-data'),
   stringFlag('node', 'node_name', 'NAME', 'Name of this node. Default: the host name'),
   stringFlag('node-id', 'node_id', 'UUID', 'Stable ID of this node. Default: generated once and persisted'),

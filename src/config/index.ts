@@ -13,6 +13,7 @@ export { classifyKeys, type ClassifiedKey, type KeyStatus } from './key-report.j
 export type { LoadedFile } from './loaded-file.js'
 export { isConfigFile, isNotTemporaryFile } from './read/listing.js'
 export { expandListener, servedNodeAddress } from './resolve/addresses.js'
+export { consentNotice, insecurePortErrors } from './resolve/open-ports.js'
 export { assertRoleSupported } from './supported-role.js'
 export { assignedAddresses, hasIpv6, machineInterfaces, type AssignedAddress } from './resolve/machine-interfaces.js'
 export { diagnosticFields, diagnosticLine, diagnosticText, report, reporters, summary } from './report/index.js'

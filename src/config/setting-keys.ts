@@ -47,7 +47,16 @@ const opaqueMaps = new Set([
 ])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */
-const keyless = new Set(['dev', 'engine', 'hasNoRole', 'enrollment', 'hostName', 'writtenAddresses'])
+const keyless = new Set([
+  'dev',
+  'engine',
+  'hasNoRole',
+  'enrollment',
+  'hostName',
+  'writtenAddresses',
+  'awaitsAddress',
+  'insecurePorts',
+])
 
 /** Lists every setting with its dotted config key. */
 export function flattenSettings(settings: Settings): readonly { readonly key: string; readonly value: unknown }[] {

@@ -31,6 +31,10 @@ export interface Settings {
   /** '' only with -dev. */
   readonly dataDir: string
   readonly dev: boolean
+  /** The operator's consent to ports that admit other machines without a credential. `dev` implies it. */
+  readonly insecure: boolean
+  /** The addresses of such ports. */
+  readonly insecurePorts: readonly string[]
   readonly server: boolean
   /**
    * The catalog's storage engine. `none`: a client agent, which queries servers. `etcd`: this server runs its own etcd
@@ -53,6 +57,8 @@ export interface Settings {
   /** Never a wildcard. */
   readonly advertiseAddr: string
   readonly advertiseAddrWan: string
+  /** The agent advertises loopback only until the machine has an address on which DNS serves other machines. */
+  readonly awaitsAddress: boolean
   readonly clientAddrs: readonly string[]
   /** Bind addresses per listener. `http` and `https` entries may be `unix:///path`. */
   readonly addresses: {
@@ -312,6 +318,9 @@ export interface Settings {
 /** Whether the catalog is stored only in this process, and so is available as soon as the agent starts. */
 export const isSingleServer = ({ engine }: Pick<Settings, 'engine'>): boolean =>
   engine === 'memory' || engine === 'lmdb'
+
+/** Whether the operator accepts that other machines get in without a credential. */
+export const hasConsent = ({ insecure, dev }: Pick<Settings, 'insecure' | 'dev'>): boolean => insecure || dev
 
 /** Whether ACLs are replicated from another datacenter. */
 export const isSecondary = ({

@@ -150,6 +150,7 @@ export function validateText(
     services: entries.services.length,
     checks: entries.checks.length + sum(inServices),
     templates: [...declared.templates.values()],
+    settings,
   }
 }
 

@@ -30,7 +30,7 @@ function machineWith(
     const addresses = { dns: listeners, http: [], https: [] }
     return advertiseAddr === undefined
       ? undefined
-      : { advertiseAddr, advertiseAddrWan: advertiseAddr, dataDir, cluster, addresses }
+      : { advertiseAddr, awaitsAddress: false, advertiseAddrWan: advertiseAddr, dataDir, cluster, addresses }
   }
   let watch: AddressWatch | undefined
   const restart = (): void => {
@@ -86,7 +86,13 @@ t.test('an additional address changes nothing, unless the agent had to take a se
 function byDefault(addresses: string[], addressChoice: AddressChoice | undefined): string | undefined {
   const interfaces = () => addresses.map(address => ({ ...named(address), family: 4 as const }))
   const reader = new SettingsReader(merge([]), { partial: false })
-  const { advertiseAddr } = resolveAddresses(reader, false, interfaces, addressChoice)
+  const { advertiseAddr } = resolveAddresses(reader, interfaces, {
+    isSingleServer: false,
+    hasNoRole: false,
+    isPending: false,
+    mayOpenClusterPorts: true,
+    choice: addressChoice,
+  })
   return reader.diagnostics.length === 0 ? advertiseAddr : undefined
 }
 

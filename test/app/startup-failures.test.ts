@@ -146,6 +146,7 @@ void t.test("startup fails if the bind address is not local, or if a server's cl
   const away = await muster([
     'agent',
     '-bind=192.0.2.77',
+    '-insecure',
     '-http-port=0',
     '-dns-port=0',
     `-data-dir=${path.join(folder, 'a')}`,

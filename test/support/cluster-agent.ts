@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
+import { isLoopback } from '../../src/lib/net/listen.js'
 import { hostPort } from '../../src/lib/net/host-port.js'
 import { withoutNodeOptions, program, writeConf } from './agent-process.js'
 import { digAt, type DigResult } from './dig.js'
@@ -115,7 +116,8 @@ export class ClusterAgent {
     const [executable, ...args] = this.command ?? [process.execPath, ...(this.#options.nodeFlags ?? []), program]
     const child = spawn(...this.host.command(...withoutNodeOptions(executable, [...args, ...words])), {
       stdio: ['ignore', log, log],
-      env: { ...process.env, ...this.#options.env },
+      // A test reaches an agent in another network namespace through its HTTP port, with or without ACLs.
+      env: { ...process.env, ...(!isLoopback(this.address) && { MUSTER_INSECURE: '1' }), ...this.#options.env },
     })
     fs.closeSync(log)
     this.#child = child

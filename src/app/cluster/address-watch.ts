@@ -8,7 +8,10 @@ import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { persistAddressChoice, readAddressChoice, unknownAddress } from '../startup/address-file.js'
 import { lostAddressMs } from '../../cluster/timings.js'
 
-type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'addresses' | 'dataDir'> & {
+type AddressSettings = Pick<
+  Settings,
+  'advertiseAddr' | 'advertiseAddrWan' | 'awaitsAddress' | 'addresses' | 'dataDir'
+> & {
   readonly cluster: Pick<Settings['cluster'], 'lanBind' | 'wanBind'>
 }
 
@@ -85,7 +88,7 @@ export class AddressWatch {
     }))
 
   start(): void {
-    if (this.#watched.length > 0) this.#poll()
+    if (this.#watched.length > 0 || this.#deps.settings.awaitsAddress) this.#poll()
   }
 
   close(): void {
@@ -114,7 +117,7 @@ export class AddressWatch {
   }
 
   #update(): void {
-    const { addresses, history, clock } = this.#deps
+    const { settings, addresses, history, clock } = this.#deps
     const running = addresses(false)
     const isComplete = [...this.#local].every(one => running.some(({ address }) => address === one))
     const present = isComplete ? running : addresses(true)
@@ -123,7 +126,8 @@ export class AddressWatch {
     for (const one of present) if (this.#watched.includes(one.address)) this.#local.add(one.address)
     const advertised = present.find(({ address }) => address === this.#advertised)
     if (advertised !== undefined && this.#local.has(advertised.address)) this.#persist(this.#choiceWith(advertised))
-    const mayBeSecondChoice = history.hasChangedAddress || this.#choice?.previous !== undefined
+    const mayBeSecondChoice =
+      settings.awaitsAddress || history.hasChangedAddress || this.#choice?.previous !== undefined
     const shouldChoose = this.#lost.length === 0 ? mayBeSecondChoice : this.#goneMs >= lostAddressMs.choose
     const names = present.map(({ address }) => address)
     if (shouldChoose && !sameData(names, this.#chosenFrom)) {
@@ -160,7 +164,7 @@ export class AddressWatch {
   #chooseAgain(present: readonly NamedAddress[]): void {
     const { current, previous } = this.#choice ?? {}
     const isFamiliar = ({ name, address }: NamedAddress): boolean =>
-      name === current?.name || address === previous?.address
+      this.#deps.settings.awaitsAddress || name === current?.name || address === previous?.address
     this.#moveTo(this.#deps.preview(this.#choice), present, isFamiliar)
     if (this.#lost.length > 0 || previous !== undefined) this.#tryPeersAt = -Infinity
   }

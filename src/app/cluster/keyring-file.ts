@@ -8,10 +8,11 @@ import type { JoinFailure } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
+import { keyringPath } from '../startup/data-dir.js'
 
 /** Consul's keyring file: a JSON array with the primary key first. Undefined if the agent uses none. */
 const keyringFileOf = ({ dataDir, encryption }: Pick<Settings, 'dataDir' | 'encryption'>): string | undefined =>
-  dataDir === '' || encryption.disableKeyringFile ? undefined : path.join(dataDir, 'serf', 'local.keyring')
+  dataDir === '' || encryption.disableKeyringFile ? undefined : keyringPath(dataDir)
 
 /**
  * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence because the keys may have

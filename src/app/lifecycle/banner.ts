@@ -1,5 +1,5 @@
 import { bracketed, hostPort } from '../../lib/net/host-port.js'
-import type { Declared, LoadedFile, Settings } from '../../config/index.js'
+import { consentNotice, type Declared, type LoadedFile, type Settings } from '../../config/index.js'
 import { version } from '../../version.js'
 import type { DnsAddress } from '../../dns/index.js'
 import { count } from '../../lib/text/count.js'
@@ -61,6 +61,7 @@ export function banner(data: BannerData): string {
       'Encrypt',
       `Gossip: ${data.cluster.encrypted}, TLS-Outgoing: ${internalRpc.verifyOutgoing}, TLS-Incoming: ${internalRpc.verifyIncoming}, Auto-Encrypt-TLS: ${autoEncrypt.tls || autoEncrypt.allowTls}`,
     ],
+    ...insecureRow(settings),
     ['Store', storeOf(settings)],
     [
       'Config',
@@ -83,6 +84,11 @@ export function banner(data: BannerData): string {
     '',
     '',
   ].join('\n')
+}
+
+function insecureRow(settings: Settings): [string, string][] {
+  const notice = consentNotice(settings)
+  return notice === undefined ? [] : [['Insecure', notice]]
 }
 
 /** A browser cannot open a Unix socket, so an agent that listens only on one has no such row. */

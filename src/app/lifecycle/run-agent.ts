@@ -1,7 +1,7 @@
 import { commandClock, systemClock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { fileOfError, isDiskFailure, writeRemedy } from '../../lib/fs/failed-writes.js'
-import type { ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
 import { report, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
@@ -32,6 +32,7 @@ export interface DaemonIo {
  */
 export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number> {
   ignoreOutputErrors()
+  if (flagIsSet(flags, 'dry-run')) return dryRun(flags, io)
   const manager = new ServiceManager(process.env, systemClock)
   const moveFailures = new MoveFailures(systemClock)
   const history = { hasChangedAddress: false }
@@ -40,6 +41,13 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   } finally {
     manager.close()
   }
+}
+
+/** Safe beside a running agent, so that a package can find out whether to restart it. */
+async function dryRun(flags: ParsedFlags, io: DaemonIo): Promise<number> {
+  const config = tryReadConfig(flags, new EarlyLog(), io)
+  await config?.persistence.discard()
+  return config === undefined ? 1 : 0
 }
 
 /** State that survives an in-process restart. */

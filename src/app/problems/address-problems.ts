@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { Settings } from '../../config/index.js'
-import { isWildcard } from '../../lib/net/listen.js'
+import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import type { Problem } from '../../lib/problem.js'
 
 type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'bindAddr' | 'engine'> & {
@@ -23,7 +23,9 @@ export function addressFamilyProblems(
     { name: 'Raft port', isOpen: engine === 'etcd', bound: bindAddr, advertised: advertiseAddr },
     { name: 'WAN port', isOpen: ports.wan > 0, bound: cluster.wanBind, advertised: advertiseAddrWan },
   ]
-  const unreachable = listeners.filter(
+  // A single server on loopback advertises an address for its services, not for other agents.
+  const forOtherAgents = listeners.filter(({ bound, advertised }) => !isLoopback(bound) || isLoopback(advertised))
+  const unreachable = forOtherAgents.filter(
     ({ isOpen, bound, advertised }) =>
       isOpen && (isWildcard(bound) ? isIP(advertised) === 6 && !hasIpv6() : isIP(bound) !== isIP(advertised)),
   )

@@ -41,5 +41,5 @@ export function openMembership({ membership, catalog }: AgentRole, deps: RoleDep
     acceptSecondServer({ settings, nodeId, rpc, catalog, config, moveFailures, restart, clock, log })
   logIfEtcdMissing(deps)
   if (!hasNoRole) return membership
-  return unassignedRoleMembership(membership, { settings, nodeId, rpc, catalog, restart, clock, random, log })
+  return unassignedRoleMembership(membership, { settings, nodeId, rpc, catalog, config, restart, clock, random, log })
 }

@@ -19,11 +19,12 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { persistClientRole } from '../startup/role-file.js'
 import type { RoleDeps } from './role.js'
-import { assertNoDataLoss } from '../../setup/index.js'
+import { assertNoDataLoss, type AgentConfig } from '../../setup/index.js'
 import { selfServer } from '../cluster/self-info.js'
 
 interface UnassignedRoleDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'random' | 'log'> {
   readonly catalog: Catalog
+  readonly config: Pick<AgentConfig, 'preview'>
   readonly restart: () => void
 }
 
@@ -76,6 +77,7 @@ function isOwnAddress(address: string, { settings, rpc }: UnassignedRoleDeps): b
 async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDeps): Promise<PendingJoin> {
   const { settings, nodeId, rpc, clock, log, catalog, restart } = deps
   assertNoDataLoss(catalog, settings.nodeName)
+  assertCanStartAsClient(deps)
   if (rpc.server.ports.lan === 0) {
     throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
       hint: 'start it with another -bind address, or another ports.serf_lan',
@@ -110,6 +112,15 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
   persistClientRole(settings.dataDir, contacted)
   log.info('join requested; restarting as a client agent', { addresses: contacted })
   return { count: joined, self, pool, restartTimer: clock.after(responseDelayMs, restart) }
+}
+
+function assertCanStartAsClient({ config }: UnassignedRoleDeps): void {
+  const { settings, diagnostics } = config.preview({ role: 'client' })
+  if (settings !== undefined) return
+  const { message = '', hint = '' } = diagnostics.find(({ severity }) => severity === 'error') ?? {}
+  throw new MusterError('CLUSTER_JOIN_FAILED', `the configuration is not valid for a client agent: ${message}`, {
+    hint,
+  })
 }
 
 /**

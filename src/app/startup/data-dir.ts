@@ -70,6 +70,8 @@ export function warnIfDataDirShared(dataDir: string, log: Logger): void {
 /** The subdirectory that holds a single server's catalog. */
 export const storeFolder = 'store'
 
+export const keyringPath = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
+
 const formatFile = 'format.json'
 
 function checkDataDirFormat(dataDir: string): boolean {

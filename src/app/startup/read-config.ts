@@ -14,6 +14,7 @@ import {
   type LastGoodStore,
   type Settings,
 } from '../../config/index.js'
+import { parseBool } from '../../lib/text/parse-bool.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform } from '../../lib/platform/index.js'
 import { hasPersistedAgentToken } from './persisted-tokens.js'
@@ -39,7 +40,9 @@ export interface StartConfig extends AgentConfig {
  * in the files, so the files are read again if any has errors or is missing.
  * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
-export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): StartConfig {
+export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): StartConfig {
+  const flags =
+    parseBool(process.env.MUSTER_INSECURE ?? '') === true ? withDefaults(given, { insecure: 'true' }) : given
   const format = configFormat(flagValue(flags, 'config-format'))
   const paths = configPaths(flags)
   const at = clock.now()
@@ -72,8 +75,8 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const { source, bufferedLastGood, load } = restored ?? first
   const settings = settingsToStartWith(load)
   const { dataDir } = settings
-  const persistence =
-    restored?.persistence ?? (isDev || dataDir === '' ? noPersistence() : openDataDir(dataDir, clock, log))
+  const persistsNothing = isDev || dataDir === '' || flagIsSet(flags, 'dry-run')
+  const persistence = restored?.persistence ?? (persistsNothing ? noPersistence() : openDataDir(dataDir, clock, log))
   persistence.setNodeName(settings.nodeName)
   return {
     source,

@@ -13,7 +13,7 @@ import { readBoundName } from './bound-name.js'
 import { hasPersistedAgentToken, persistedAgentToken } from './persisted-tokens.js'
 import { readAddressChoice } from './address-file.js'
 import { readEnrollment } from '../../setup/index.js'
-import { storeFolder } from './data-dir.js'
+import { keyringPath, storeFolder } from './data-dir.js'
 
 /** Written once the agent has an explicit role, from its settings or from a join. */
 const roleFile = 'role.json'
@@ -35,6 +35,7 @@ export const readHistory = (dataDir: string): AgentHistory => ({
   role: readSavedRole(dataDir).role,
   enrollment: readEnrollment(dataDir),
   hasAgentToken: hasPersistedAgentToken(dataDir),
+  hasKeyring: () => fs.existsSync(keyringPath(dataDir)),
   addressChoice: readAddressChoice(dataDir),
   boundName: configuredToken => readBoundName(dataDir, persistedAgentToken(dataDir) ?? configuredToken),
 })

@@ -8,7 +8,7 @@ export const command: CliCommand = {
   examples: [
     ['muster agent -dev', 'try it: in memory, on this machine only'],
     ['muster agent -config-dir=./conf', 'one machine: drop files into ./conf'],
-    ['muster agent -config-dir=./conf -data-dir=/var/lib/muster -client=0.0.0.0', 'also serve other machines'],
+    ['muster agent -config-dir=./conf -data-dir=/var/lib/muster', 'with its data in another directory'],
   ],
   flags: agentFlags,
   rejectsArguments: 'specify directories with -config-dir',

@@ -4,7 +4,9 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import {
+  diagnosticText,
   expandEnvFlag,
+  insecurePortErrors,
   report,
   reporters,
   validatePaths,
@@ -100,8 +102,10 @@ export const command: CliCommand = {
       if (reportFormat === 'text') io.err(text)
       else io.out(text)
     }
-    if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet'))
+    if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet')) {
       io.out(configurations.map(one => validLine(one, painter(io.color))).join(''))
+      for (const note of portNotes(configurations)) io.out(`note: ${note}\n`)
+    }
     return valid ? 0 : 1
   },
 }
@@ -119,6 +123,18 @@ function validLine({ own, validation: { files, services, checks, templates } }: 
   const counts = [count(files.length, 'file'), count(services, 'service'), count(checks, 'check')]
   if (templates.length > 0) counts.push(count(templates.length, 'template'))
   return `${paint('green', 'Configuration is valid!')} ${own === '' ? '' : `${printable(own)}: `}${counts.join(', ')}.\n`
+}
+
+/** These are no diagnostics, because the key, the ACLs or the consent may be elsewhere on the agent's machine. */
+function portNotes(configurations: readonly Configuration[]): readonly string[] {
+  const all = configurations.map(({ own, validation: { settings } }) => ({
+    own,
+    diagnostics:
+      settings === undefined ? [] : insecurePortErrors(settings, settings.encryption.encrypt !== '', () => undefined),
+  }))
+  return mergeDiagnostics(all).map(
+    error => `an agent with only these settings does not start: ${diagnosticText(error)}`,
+  )
 }
 
 const stdinName = '<stdin>'

@@ -20,7 +20,7 @@ export async function probeAgent(
   }
 }
 
-/** Checks that the agent is ready and runs the installed version. */
+/** Checks that the agent is ready, needs no consent and runs the installed version. */
 export async function examineAgent({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
   if (!isReachable) return []
   const ready = await client.request('GET', '/v1/agent/ready')
@@ -31,7 +31,15 @@ export async function examineAgent({ client, isReachable }: AgentContext): Promi
       : { topic: 'agent', state: 'bad', message: typeof reason === 'string' ? reason : ready.body.trim() },
   ]
   const self = await client.request('GET', '/v1/agent/self')
-  const running = fieldsOf(fieldsOf(tryParseJson(self.body)).Config).MusterVersion
+  const { MusterVersion: running, Insecure: consent } = fieldsOf(fieldsOf(tryParseJson(self.body)).Config)
+  if (typeof consent === 'string' && consent !== '')
+    findings.push({
+      topic: 'agent',
+      state: 'warning',
+      message: `it runs in insecure mode: ${consent}`,
+      remedy:
+        'set "encrypt" and ACLs that deny by default; then remove -insecure, "insecure", MUSTER_INSECURE and "encrypt_verify_incoming"',
+    })
   if (typeof running === 'string' && running !== version)
     findings.push({
       topic: 'agent',

@@ -1,5 +1,5 @@
 import { isIP, isIPv4, isIPv6 } from 'node:net'
-import { isIpv6Wildcard, isWildcard } from '../../lib/net/listen.js'
+import { isIpv6Wildcard, isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { mainAddress } from '../../model/catalog/served-addresses.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
 import type { ListenerKind, Settings } from '../settings.js'
@@ -11,15 +11,24 @@ type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 
 const loopback = '127.0.0.1'
 
+/** What the default addresses depend on. */
+interface AddressContext {
+  readonly isSingleServer: boolean
+  readonly hasNoRole: boolean
+  /** Whether the agent has yet to enroll. */
+  readonly isPending: boolean
+  readonly mayOpenClusterPorts: boolean
+  readonly choice: AddressChoice | undefined
+}
+
 /**
- * Resolves listener and node addresses. With `singleServer`, no other agent needs to reach this one. Without
- * `interfaces`, 127.0.0.1 substitutes for addresses that would have to be detected.
+ * Resolves listener and node addresses. Without `interfaces`, 127.0.0.1 substitutes for addresses that would have to be
+ * detected.
  */
 export function resolveAddresses(
   reader: SettingsReader,
-  singleServer: boolean,
   interfaces: Interfaces,
-  choice?: AddressChoice,
+  context: AddressContext,
 ): Pick<
   Settings,
   | 'bindAddr'
@@ -29,34 +38,44 @@ export function resolveAddresses(
   | 'addresses'
   | 'writtenAddresses'
   | 'taggedAddresses'
+  | 'awaitsAddress'
 > {
-  const bindAddr = resolveBind(reader, singleServer, interfaces)
-  const advertiseAddr = resolveAdvertise(reader, bindAddr, interfaces, choice)
+  const clientAddrs = unique(listenerAddresses(reader, 'client_addr', interfaces, false))
+  if (clientAddrs.length === 0) clientAddrs.push(loopback)
+  const configured = (kind: ListenerKind): readonly string[] => {
+    const own = unique(listenerAddresses(reader, `addresses.${kind}`, interfaces, kind !== 'dns'))
+    return own.length > 0 ? own : clientAddrs
+  }
+  const written = (kind: ListenerKind): Settings['writtenAddresses'][ListenerKind] => {
+    const text = reader.text(`addresses.${kind}`) || reader.text('client_addr')
+    return {
+      text,
+      isPending: interfaces === undefined ? text.includes('{{') : expandListener(text, interfaces).isPending,
+    }
+  }
+  const dns = configured('dns')
+  const writtenAdvertise = writtenAdvertiseAddress(reader, interfaces)
+  const bindAddr = resolveBind(reader, interfaces, context, writtenAdvertise)
+  const servesOtherMachines = reader.number('ports.dns') >= 0 && (written('dns').isPending || !dns.every(isLoopback))
+  const followsDns =
+    writtenAdvertise === undefined && context.isSingleServer && isLoopback(bindAddr) && servesOtherMachines
+  const advertiseAddr =
+    writtenAdvertise
+    ?? (followsDns ? addressOfDns(reader, dns, interfaces, context.choice) : undefined)
+    ?? addressOfBind(reader, bindAddr, interfaces, context.choice)
   const advertised = {
     advertiseAddr,
     advertiseAddrWan: singleAddress(reader, 'advertise_addr_wan', interfaces) ?? advertiseAddr,
     taggedAddresses: resolveTagged(reader, interfaces),
   }
-  const clientAddrs = unique(listenerAddresses(reader, 'client_addr', interfaces, false))
-  if (clientAddrs.length === 0) clientAddrs.push(loopback)
-  const listener = (key: string, sockets: boolean): readonly string[] => {
-    const configured = unique(listenerAddresses(reader, key, interfaces, sockets))
-    const all = configured.length > 0 ? configured : clientAddrs
-    return unique(all.map(one => (one === '0.0.0.0' && all.includes('::') ? '::' : listenAddress(one, advertised))))
-  }
-  const written = (kind: ListenerKind): Settings['writtenAddresses'][ListenerKind] => {
-    const text = reader.text(`addresses.${kind}`) || reader.text('client_addr')
-    return { text, isPending: interfaces !== undefined && expandListener(text, interfaces).isPending }
-  }
+  const listener = (all: readonly string[]): readonly string[] =>
+    unique(all.map(one => (one === '0.0.0.0' && all.includes('::') ? '::' : listenAddress(one, advertised))))
   return {
     bindAddr,
     ...advertised,
     clientAddrs,
-    addresses: {
-      dns: listener('addresses.dns', false),
-      http: listener('addresses.http', true),
-      https: listener('addresses.https', true),
-    },
+    addresses: { dns: listener(dns), http: listener(configured('http')), https: listener(configured('https')) },
+    awaitsAddress: followsDns && isLoopback(advertiseAddr),
     writtenAddresses: { dns: written('dns'), http: written('http'), https: written('https') },
   }
 }
@@ -95,35 +114,71 @@ export function expandListener(
  * A single server binds to loopback by default, so that a first start on a laptop with several networks does not fail
  * over which address to advertise.
  */
-function resolveBind(reader: SettingsReader, singleServer: boolean, interfaces: Interfaces): string {
+function resolveBind(
+  reader: SettingsReader,
+  interfaces: Interfaces,
+  { isSingleServer, hasNoRole, isPending, mayOpenClusterPorts }: AddressContext,
+  advertised: string | undefined,
+): string {
   if (reader.written('bind_addr') === '')
     reader.report('bind_addr', {
       code: 'bad-address',
       message: 'bind_addr cannot be empty',
       hint: 'specify an IP address, or omit it',
     })
-  return (
-    singleAddress(reader, 'bind_addr', interfaces)
-    ?? (singleServer && reader.text('advertise_addr') === '' ? loopback : '0.0.0.0')
-  )
+  const written = singleAddress(reader, 'bind_addr', interfaces)
+  if (written !== undefined) return written
+  if (!isSingleServer && !isPending) return '0.0.0.0'
+  if (advertised === undefined) return loopback
+  if (mayOpenClusterPorts) return '0.0.0.0'
+  if (isLoopback(advertised)) return advertised
+  // Other agents may depend on a configured server, so it gets an error instead of ports that they cannot reach.
+  return hasNoRole ? loopback : '0.0.0.0'
 }
 
-function resolveAdvertise(
-  reader: SettingsReader,
-  bind: string,
-  interfaces: Interfaces,
-  choice?: AddressChoice,
-): string {
+function writtenAdvertiseAddress(reader: SettingsReader, interfaces: Interfaces): string | undefined {
   const written = singleAddress(reader, 'advertise_addr', interfaces)
-  if (written !== undefined) {
-    if (!isWildcard(written)) return written
-    reader.report('advertise_addr', {
-      code: 'bad-address',
-      message: 'advertise_addr cannot be 0.0.0.0, :: or [::]',
-      hint: 'specify an address that other agents can reach',
-    })
-    return loopback
-  }
+  if (written === undefined || !isWildcard(written)) return written
+  reader.report('advertise_addr', {
+    code: 'bad-address',
+    message: 'advertise_addr cannot be 0.0.0.0, :: or [::]',
+    hint: 'specify an address that other agents can reach',
+  })
+  return loopback
+}
+
+/**
+ * Returns the address at which other machines reach a DNS server, preferring IPv4. Undefined if there is none yet, or
+ * if there are several, which is an error.
+ */
+function addressOfDns(
+  reader: SettingsReader,
+  listeners: readonly string[],
+  interfaces: Interfaces,
+  choice: AddressChoice | undefined,
+): string | undefined {
+  const running = (interfaces?.() ?? []).filter(({ isIdle }) => isIdle !== true)
+  const onWildcard = (wildcard: string): readonly string[] =>
+    running.map(({ address }) => address).filter(address => wildcard === '::' || isIPv4(address))
+  const reachable = unique(listeners.flatMap(one => (isWildcard(one) ? onWildcard(one) : [one]))).filter(
+    address => !isLoopback(address) && !isLinkLocal(address),
+  )
+  const found = reachable.some(one => isIPv4(one)) ? reachable.filter(one => isIPv4(one)) : reachable
+  const [first] = found
+  if (first === undefined) return undefined
+  const previous = choice && listeners.some(isWildcard) ? addressAfter(choice, found, running, first) : undefined
+  if (previous !== undefined || found.length === 1) return previous ?? first
+  reader.report(reader.text('addresses.dns') === '' ? 'client_addr' : 'addresses.dns', {
+    code: 'many-addresses',
+    message: 'DNS serves other machines on several addresses, and the agent cannot tell which one to give them',
+    hint: `set "advertise_addr" to ${alternatives(found)}`,
+  })
+  return undefined
+}
+
+const isLinkLocal = (address: string): boolean => /^(169\.254\.|fe[89ab][\da-f]:)/i.test(address)
+
+function addressOfBind(reader: SettingsReader, bind: string, interfaces: Interfaces, choice?: AddressChoice): string {
   if (!isWildcard(bind)) return bind
   if (interfaces === undefined) return loopback
   const running = interfaces().filter(({ isIdle }) => isIdle !== true)

@@ -18,6 +18,7 @@ import { resolveSnapshots } from './snapshots.js'
 import { resolveSources } from './sources.js'
 import { resolveTelemetry } from './telemetry.js'
 import { checkListeners } from './listeners.js'
+import { insecurePortErrors, mayOpenClusterPorts, unprotectedPorts } from './open-ports.js'
 import { checkRequiredPorts, resolvePorts } from './ports.js'
 import { SettingsReader } from './settings-reader.js'
 import { resolveEncryption } from './encryption.js'
@@ -59,17 +60,27 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   const reader = new SettingsReader(enrolled.merged, { partial: partial === true })
   const isPending = enrolled.state === 'pending'
   const mode = resolveMode(reader, { dev: environment.dev, history: history ?? unknownHistory, isPending })
-  const addresses = resolveAddresses(
-    reader,
-    isPending || isSingleServer(mode),
-    environment.interfaces,
-    history?.addressChoice,
-  )
   const ports = resolvePorts(reader)
   const boundName = reader.flag('acl.enabled') ? history?.boundName?.(written.text('acl.tokens.agent')) : undefined
   const identity = resolveIdentity(reader, enrolled.node ?? boundName ?? environment.hostname)
-  const settings: Settings = {
+  const security = {
+    dev: environment.dev,
+    insecure: reader.flag('insecure'),
+    tls: resolveTls(reader, identity.nodeName),
+    encryption: resolveEncryption(reader, mode),
+  }
+  const { encrypt, disableKeyringFile } = security.encryption
+  const hasKey = encrypt !== '' || (!disableKeyringFile && history?.hasKeyring?.() === true)
+  const addresses = resolveAddresses(reader, environment.interfaces, {
+    isSingleServer: isSingleServer(mode),
+    hasNoRole: mode.hasNoRole,
+    isPending,
+    mayOpenClusterPorts: mayOpenClusterPorts(security, hasKey),
+    choice: history?.addressChoice,
+  })
+  const stated: Omit<Settings, 'insecurePorts'> = {
     ...identity,
+    ...security,
     hostName: written.text('node_name') === '' ? environment.hostname : '',
     ...mode,
     ...addresses,
@@ -77,7 +88,6 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     ...resolveTimes(reader),
     ...resolveShutdown(reader, mode),
     ports,
-    dev: environment.dev,
     dataDir,
     enrollment: enrolled.state,
     joinTokenFile: reader.text('join_token_file'),
@@ -87,9 +97,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     http: resolveHttp(reader),
     limits: resolveLimits(reader),
     cache: resolveCache(reader),
-    tls: resolveTls(reader, identity.nodeName),
     autoEncrypt: { tls: reader.flag('auto_encrypt.tls'), allowTls: reader.flag('auto_encrypt.allow_tls') },
-    encryption: resolveEncryption(reader, mode),
     acl: resolveAcl(reader),
     translateWanAddrs: reader.flag('translate_wan_addrs'),
     log: resolveLog(reader),
@@ -106,11 +114,15 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     mirror: resolveMirror(reader, mode),
     sources: resolveSources(reader),
   }
+  const settings = { ...stated, insecurePorts: unprotectedPorts(stated, hasKey).map(({ address }) => address) }
   const access = resolveDeclaredAcl(reader, settings)
   checkListeners(reader, settings)
   checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
-  const diagnostics = [...written.diagnostics, ...reader.diagnostics]
+  // Only an agent knows its flags and its data directory, where the key, the ACLs or the consent may be.
+  const portErrors =
+    environment.history === undefined ? [] : insecurePortErrors(settings, hasKey, key => reader.locationOf(key))
+  const diagnostics = [...written.diagnostics, ...reader.diagnostics, ...portErrors]
   const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
     settings: hasErrors ? undefined : settings,

@@ -13,6 +13,8 @@ export interface AgentHistory {
   readonly enrollment?: AgentEnrollment | undefined
   /** Whether it has an agent token that was set through the API. */
   readonly hasAgentToken?: boolean
+  /** Whether the data directory has a keyring now. A running agent writes one after it has read its history. */
+  readonly hasKeyring?: () => boolean
   readonly addressChoice?: AddressChoice | undefined
   /** Returns the node name to which the agent token was bound in an earlier run, given the token in the files. */
   readonly boundName?: (configuredToken: string) => string | undefined

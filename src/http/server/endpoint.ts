@@ -210,6 +210,7 @@ export class Endpoints {
     const operation = operationOf(endpoint, method)
     if (operation === undefined) return text(`method ${method} not allowed`, 405, allowHeader(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
+    if (clusterPort === undefined) guards.checkBootstrap(path, exchange.client)
     if (clusterPort === undefined) rejectTenancy(path, query, exchange.header)
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }

@@ -43,7 +43,8 @@ const packagedSnapshotDirectory = '/var/backups/muster'
 
 const anyAddress = '0.0.0.0'
 
-const singleServer: AgentHistory = { etcd: false, role: undefined }
+/** The key is in the file that `muster init` has yet to write. */
+const singleServer: AgentHistory = { etcd: false, role: undefined, hasKeyring: () => true }
 
 /** The agent's side of `muster init`: only the agent knows its flags, its user and its machine's addresses. */
 export class ClusterInit {

@@ -111,7 +111,7 @@ $ dig +short @127.0.0.1 -p 8600 api.service.consul
 t.test('it changes nothing while the configuration is in the way, or for a request from another machine', t =>
   onMachine(
     t,
-    script(`start -client='127.0.0.1 10.0.0.1'`),
+    script(`start -insecure -client='127.0.0.1 10.0.0.1'`),
     ...(
       [
         ['{ acl: { default_policy: "allow" } }', 'the setting "acl.default_policy" at conf/z.json5:1 conflicts ...'],
@@ -144,7 +144,7 @@ t.test('it rejects an agent that cannot be the first server', t =>
     isRejected('this agent runs with -dev, so it persists nothing'),
     script('muster agent -data-dir=data > log 2>&1 & agent=$!; muster ready -wait=60s && init; stop; rm -r data'),
     isRejected('this agent has no configuration directory to write the settings to'),
-    script('start -retry-join=10.0.0.2 && init; stop; rm -r data'),
+    script('start -insecure -retry-join=10.0.0.2 && init; stop; rm -r data'),
     isRejected('this agent is a client agent'),
     script('start -encrypt="$(muster keygen)" && init; stop; rm -r data'),
     isRejected('this agent already has an encryption key, which "muster init" did not set up'),
@@ -152,7 +152,7 @@ t.test('it rejects an agent that cannot be the first server', t =>
     isRejected('this agent already has ACLs, which "muster init" did not set up'),
     script('start && init; stop; rm -r data'),
     isRejected('this agent has tokens from an earlier set-up, which would override the new ones'),
-    script(`start -server -bind=10.0.0.1
+    script(`start -insecure -server -bind=10.0.0.1
 muster agent -node=n2 -data-dir=n2 -bind=127.0.0.2 -client=127.0.0.2 -retry-join=10.0.0.1 > n2.log 2>&1 &
 muster ready -http-addr=127.0.0.2:8500 -wait=60s && init`),
     isRejected('this agent is already a server of a cluster, with n2'),

@@ -23,14 +23,27 @@ $ NOTIFY_SOCKET=/none muster agent -dev -client=172.17.0.1 2>&1 | grep -c '==> D
       session(`$ ${codes}\nCode:config-warning Code:not-listening\n`),
       script('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0 && ip link set docker0 up'),
       session(`$ dig +short @172.17.0.1 -p 8600 consul.service.consul
-127.0.0.1
+172.17.0.1
 $ curl -s 172.17.0.1:8500/v1/catalog/datacenters | xargs
 [ dc1 ]
-$ grep -c 'ACLs are disabled' log
-1
 $ muster reload > /dev/null; echo none $(${codes})
 none
 `),
+    ],
+  }),
+)
+
+t.test('a single server that opens DNS advertises the first address that its machine gets', t =>
+  runBlocks(t, {
+    before: '',
+    blocks: [
+      script(`muster agent -node=n1 -data-dir=data -hcl='addresses { dns = "0.0.0.0" }' > log 2>&1 &
+muster ready -wait=60s
+ip link add lan type veth peer name other && ip link set other up && ip link set lan up
+ip address add 10.41.0.1/24 dev lan
+until dig +short @10.41.0.1 -p 8600 n1.node.consul | grep 10.41.0.1; do sleep 0.2; done
+muster ready -wait=60s`),
+      session(`$ echo none $(${codes})\nnone\n`),
     ],
   }),
 )

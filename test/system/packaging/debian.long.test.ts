@@ -126,6 +126,18 @@ t.test('the Debian package installs a systemd service that runs the agent as the
     )
   })
 
+  await t.test('an upgrade does not restart the agent into an error, and says why', async t => {
+    const before = await property(machine, 'MainPID')
+    machine.write('/etc/muster/open.json5', '{ addresses: { http: "0.0.0.0" } }')
+    t.match(await machine.sh(`dpkg --install ${deb}`), { code: 0, err: /insecure-port.*was not restarted/s })
+    t.equal(await property(machine, 'MainPID'), before)
+    machine.write('/etc/default/muster', '# Consent\nMUSTER_OPTIONS=-log-level=info -ui\nMUSTER_INSECURE="1"\n')
+    await machine.get(`dpkg --install ${deb} && muster ready -wait=60s`)
+    t.not(await property(machine, 'MainPID'), before)
+    await machine.get('rm /etc/muster/open.json5 /etc/default/muster && systemctl restart muster')
+    await machine.get('muster ready -wait=60s')
+  })
+
   await t.test('the packaged agent reports an unreadable config file, and then binds its API to loopback only', t =>
     unreadableFiles(t, machine),
   )

@@ -1,6 +1,7 @@
 # The package that `npm run package` has made, on the machine that Ansible runs on.
 muster_package: muster_0.8.0_amd64.deb
 # The agent's own settings, as in /etc/muster/00-agent.json5. A server of three also has server and bootstrap_expect.
+# A cluster needs `encrypt`, or else `insecure: true`.
 # Without data_dir, a machine keeps the one that it has, which is /var/lib/muster at first.
 # Without snapshots.directory, a server saves its snapshots in /var/backups/muster.
 muster_settings: {}

@@ -74,6 +74,17 @@
     mode: '0600'
   when: muster_removed.results | length > 0
 
+- name: Check that the agent can start
+  ansible.builtin.shell:
+    cmd: |
+      # Needed for a rolling upgrade from 0.8.0, which has no -dry-run.
+      muster agent -help 2>&1 | grep -q -e -dry-run || exit 0
+      set -a && { [ ! -e /etc/default/muster ] || . /etc/default/muster; }
+      runuser -u muster -- muster agent -config-dir=/etc/muster $MUSTER_OPTIONS -dry-run
+    chdir: /var/lib/muster
+  changed_when: false
+  when: not ansible_check_mode
+
 - name: Start or restart the agent, and enable it
   ansible.builtin.systemd:
     name: muster

@@ -119,10 +119,7 @@
     muster_findings:
       node: '{{ muster_declared.node_name | default(muster_host_name.stdout, true) }}'
       datacenter: "{{ muster_declared.datacenter | default('dc1') }}"
-      # A client agent that the inventory gives a key or a token has no use for a join token.
-      enrolls: >-
-        {{ not muster_host.server and not muster_declared.encrypt | default('')
-           and not muster_declared.acl.tokens.agent | default('') }}
+      enrolls: '{{ muster_enrolls }}'
       # Digests, because a cloud auto-join string can contain a secret.
       join: "{{ [muster_declared.retry_join | default([])] | flatten | map('hash', 'sha256') | list }}"
       working: "{{ muster_state.stdout in ['member', 'unreachable'] }}"

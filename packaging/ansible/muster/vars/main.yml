@@ -13,9 +13,18 @@ muster_acl_settings:
 # `master` is another name of the same key.
 muster_needs_initial_token: '{{ muster_host.server and muster_settings.acl.tokens.master is not defined }}'
 muster_needs_snapshot_directory: '{{ muster_host.server and muster_declared.snapshots.directory is not defined }}'
+# A client agent that the inventory gives a key or a token has no use for a join token.
+muster_enrolls: >-
+  {{ not muster_host.server and not muster_declared.encrypt | default('')
+     and not muster_declared.acl.tokens.agent | default('') }}
+# With this setting, an agent without a key starts and admits nobody until `muster join`. The file is never written.
+muster_enrollment_settings: >-
+  {{ {'join_token_file': '/etc/muster/join.token'}
+     if muster_acl | bool and muster_enrolls | bool and not muster_declared.insecure | default(false) else {} }}
 muster_settings_file: >-
   {{ {'data_dir': muster_previous_data_dir.stdout}
      | combine({'snapshots': {'directory': '/var/backups/muster'}} if muster_needs_snapshot_directory | bool else {})
+     | combine(muster_enrollment_settings)
      | combine(muster_acl_settings if muster_acl | bool else {}, muster_settings, recursive=true) }}
 
 muster_data_dir: "{{ ['/var/lib/muster', muster_declared.data_dir | default(muster_settings_file.data_dir)] | path_join }}"

@@ -3,6 +3,7 @@ import { fieldsOf } from '../../../lib/data/plain-data.js'
 import type { Disk } from '../../disk/disk.js'
 import type { ConfigContent } from '../../read/content.js'
 import { hasJoined } from '../../resolve/enrollment.js'
+import { insecurePortCode } from '../../resolve/open-ports.js'
 import { SettingsReader } from '../../resolve/settings-reader.js'
 import type { Diagnostic } from '../../types.js'
 import { isRejected, type Choice } from '../versions.js'
@@ -44,6 +45,8 @@ export function inheritSettings(
   const { files, missing } = inherited
   // A reference may no longer resolve.
   if ([...files, ...missing].some(isUnusable)) return {}
+  // A start on the previous addresses would look as if the new ones were open.
+  if (rejected.resolved.diagnostics.some(({ code }) => code === insecurePortCode)) return {}
   const merged = mergeSettings({ present: [...files, ...disk.fragments.map(({ content }) => content)], missing }, disk)
   const desired = mergeSettings({ present: withValidEdits(files, choices, rejected), missing: rejected.missing }, disk)
   const exposure = exposureOf(merged.value)

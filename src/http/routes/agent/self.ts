@@ -10,7 +10,7 @@ import type { ApiRequest, RouteHandler, Route } from '../../route.js'
 import { agentStats } from '../../serializers/agent-stats.js'
 import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
-import { isSingleServer } from '../../../config/index.js'
+import { consentNotice, isSingleServer } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { maskMessage } from '../../../lib/text/secret-values.js'
 import { workingDirectory } from '../../../lib/fs/paths.js'
@@ -32,7 +32,7 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the agent and its settings',
       details:
-        '`Config.ConfigPaths` lists the configuration files and directories. A relative path, there or in `DebugConfig`, starts at `Config.WorkingDirectory`. `Config.HasClusterPort` is false if the agent does not listen on `Member.Port`, for example because another agent holds that port.',
+        '`Config.ConfigPaths` lists the configuration files and directories. A relative path, there or in `DebugConfig`, starts at `Config.WorkingDirectory`. `Config.HasClusterPort` is false if the agent does not listen on `Member.Port`, for example because another agent holds that port. `Config.Insecure` describes what the consent to unprotected ports allows, and is empty without consent.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: cachedSelf(deps),
@@ -142,6 +142,7 @@ async function self({ settings, agent, membership, coordinates, clock, clusterPo
       ConfigPaths: agent.configPaths,
       WorkingDirectory: workingDirectory(),
       HasClusterPort: clusterPort !== 0,
+      Insecure: consentNotice(now) ?? '',
     },
     DebugConfig: agent.expansion.secrets.maskAll(debugConfigJson(now, agent.nodeId)),
     Coord: coordinates?.local === undefined ? null : coordinateJson(coordinates.local),

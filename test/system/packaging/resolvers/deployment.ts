@@ -106,7 +106,7 @@ export class Deployment {
   async #installAgents(): Promise<void> {
     const bootstrap = { server: true, bootstrap: true }
     const files = {
-      'shared/dns': { dns_config: { service_ttl: { 'hosted-ttl': '10m', 'mixed-ttl': '10m' } } },
+      'shared/dns': { insecure: true, dns_config: { service_ttl: { 'hosted-ttl': '10m', 'mixed-ttl': '10m' } } },
       'server': {
         ...bootstrap,
         bind_addr: serverAddress,
