@@ -7,6 +7,7 @@ import { noSecrets, type SecretMask } from '../lib/text/secret-values.js'
 import type { CheckDefinition } from './schema/index.js'
 import { AliasChecks } from './kinds/alias/runner.js'
 import { DescriptorShortage } from './descriptor-shortage.js'
+import { maskedOutput } from './masked-output.js'
 import { PolledChecks, type StartReason } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
@@ -58,7 +59,10 @@ class Runner implements CheckRunner {
     if (this.#closed) return
     if (definition.kind.type === 'container') {
       this.stop(definition.id)
-      const output = firstBytes(this.#secrets.mask(definition.kind.output), definition.outputMaxSize)
+      const output = firstBytes(
+        maskedOutput(definition, definition.kind.output, this.#secrets),
+        definition.outputMaxSize,
+      )
       this.#reports.report(definition.id, definition.kind.status, output)
       return
     }
@@ -153,7 +157,7 @@ class Runner implements CheckRunner {
   #report(definition: CheckDefinition, { status, output }: CheckResult): void {
     if (status === 'passing') this.#shortage.forget(definition.id)
     this.#reaper.observe(definition.id, status)
-    this.#reports.report(definition.id, status, this.#secrets.mask(output))
+    this.#reports.report(definition.id, status, maskedOutput(definition, output, this.#secrets))
   }
 }
 

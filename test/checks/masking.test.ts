@@ -72,3 +72,34 @@ void t.test('a secret in the response to an HTTP check is masked before it is qu
   t.equal(status, 'passing')
   t.notMatch(output, 'sesame')
 })
+
+void t.test('the secrets of URLs and headers are masked before an output is reported', async t => {
+  const clock = new FakeClock()
+  const outputs = new Map<string, string>()
+  const url = 'http://127.0.0.1/health?page=status&api_key=first-s3cret'
+  const runner = createCheckRunner({
+    ...common,
+    clock,
+    reports: { report: (id, _status, output) => void outputs.set(id, output), reap: () => undefined },
+    aliases: { statusOf: () => [], onChange: () => ({ close: () => undefined }) },
+    runCheck: () => Promise.resolve({ status: 'critical', output: `GET ${url} says: first-s3cret other-s3cret` }),
+  })
+  const header = { 'X-Api-Key': ['other-s3cret'] }
+  const http = {
+    ...someTcp(1000),
+    type: 'http',
+    url,
+    method: 'GET',
+    header,
+    body: '',
+    disableRedirects: false,
+  } as const
+  runner.start(definition(http, { id: 'http' }))
+  runner.start(definition({ type: 'ttl', ttl: 60_000 }, { id: 'ttl' }))
+  runner.heartbeat('ttl', 'critical', `curl ${url} failed`)
+  await clock.advance(2000)
+  t.strictSame(Object.fromEntries(outputs), {
+    http: 'GET http://127.0.0.1/health?page=status&api_key=<hidden> says: <hidden> <hidden>',
+    ttl: 'curl http://127.0.0.1/health?page=status&api_key=<hidden> failed',
+  })
+})
