@@ -2,6 +2,7 @@ import type { ChildStream } from '../lib/process/pipes.js'
 import { spawn } from '../lib/process/spawn.js'
 import { platform } from '../lib/platform/index.js'
 import { ChildSignals } from './child-signals.js'
+import { startWatchdog } from './child-watchdog.js'
 
 export type ChildExit =
   | { readonly type: 'exit'; readonly code: number }
@@ -43,6 +44,8 @@ export interface ChildOptions {
   readonly supervision?: 'process' | 'group'
   /** If a signal ends the child, as SIGPIPE may end a shell, the rest of its process group is terminated too. */
   readonly endsGroup?: boolean
+  /** Kills the child and its process group if this process exits first, for whatever reason. */
+  readonly endsWithParent?: boolean
 }
 
 /** Default grace period in milliseconds, the same as in Consul's CLI. */
@@ -58,12 +61,14 @@ export function startChild(argv: readonly string[], options: ChildOptions): Chil
   const { grace = defaultGrace, supervision, endsGroup = false } = options
   const [program = '', ...rest] = shell ? platform.processes.shell(argv.join(' '), env.SHELL) : argv
   const grouped = !(inheritInput && process.stdin.isTTY)
+  const watchdog = options.endsWithParent === true ? startWatchdog() : undefined
   const child = spawn(program, rest, {
     detached: grouped,
     env: { ...env },
     stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), output ?? 'inherit', output ?? 'inherit'],
     ...(cwd !== undefined && { cwd }),
   })
+  if (child.pid !== undefined) watchdog?.watch(grouped ? -child.pid : child.pid)
   input?.attach(child)
   const reachesGroup = grouped && supervision !== 'process'
   const signals = new ChildSignals(child, { grouped, reachesGroup, forwards: supervision === undefined, grace })
@@ -83,6 +88,7 @@ export function startChild(argv: readonly string[], options: ChildOptions): Chil
     })
     .finally(() => {
       signals.close()
+      watchdog?.close()
     })
   return {
     exited,

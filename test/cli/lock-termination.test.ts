@@ -138,3 +138,13 @@ t.test('muster lock exits on SIGTERM while it waits for an unresponsive agent', 
   t.equal(await waiting.exited, 1)
   t.equal(waiting.out(), 'Shutdown triggered or timeout during lock acquisition\n')
 })
+
+t.test('after SIGKILL of muster lock, its program and the descendants end too', async t => {
+  const script = `trap '' TERM HUP; sh -c 'echo "begun $$"; exec sleep 600'; true`
+  const holder = startCommand(t, agent, 'lock', 'jobs/killed', script)
+  await until('the program runs', () => /begun \d+\n/.test(holder.out()), timeoutMs)
+  const pid = Number(/begun (\d+)/.exec(holder.out())?.[1])
+  t.notOk(hasExited(pid))
+  holder.child.kill('SIGKILL')
+  await until('the grandchild process has exited', () => hasExited(pid))
+})

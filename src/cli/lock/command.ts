@@ -204,6 +204,7 @@ async function runHolding(
     shell: isOn(flags, 'shell'),
     grace: killGraceMs,
     endsGroup: true,
+    endsWithParent: true,
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
   })
