@@ -9,9 +9,11 @@ import { inheritsPermissions, makePrivate } from '../../lib/fs/private-files.js'
 import { renameOver } from '../../lib/fs/rename-over.js'
 import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
+import type { DataRead } from '../../model/consumers/templates.js'
 import { writeHint } from './privilege-hint.js'
 
-const defaultMode = 0o644
+/** The modes of a new file without `perms`, before the umask. Keys often hold secrets. */
+const newModes = { withKeys: 0o640, withoutKeys: 0o644 }
 const othersMayRead = 0o004
 
 /** Returns the stats of a regular file, or undefined if there is none. Replacing a device or a pipe would do harm. */
@@ -68,7 +70,7 @@ export class TemplateDestination {
   }
 
   /** Writes the staged file and returns true, unless the destination already has this content. */
-  async stage(content: Buffer): Promise<boolean> {
+  async stage(content: Buffer, reads: readonly DataRead[] = []): Promise<boolean> {
     const { mode, user, group, createsDirectories } = this.#definition
     const isPrivate = mode !== undefined && (mode & othersMayRead) === 0
     const old = await statDestination(this.#file)
@@ -85,8 +87,10 @@ export class TemplateDestination {
     if (old === undefined && createsDirectories)
       await fs.mkdir(path.dirname(this.#file), { recursive: true, mode: 0o755 })
     await this.discard()
+    const exactMode = mode ?? old?.mode
+    const newMode = reads.some(({ resource }) => resource === 'key') ? newModes.withKeys : newModes.withoutKeys
     // Exclusive creation does not follow a link that another user has planted.
-    const handle = await fs.open(this.staged, 'wx', 0o600)
+    const handle = await fs.open(this.staged, 'wx', exactMode === undefined ? newMode : 0o600)
     try {
       if (isPrivate) await makePrivate(this.staged)
       else if (mode === undefined && wasShared === false && platform.files.isShared(this.staged))
@@ -99,7 +103,7 @@ export class TemplateDestination {
       if (old !== undefined) await handle.chown(old.uid, old.gid).catch(() => undefined)
       if (uid !== undefined || gid !== undefined) await handle.chown(uid ?? -1, gid ?? -1)
       // On Windows, a mode could only make the file read-only, after which it could not be replaced.
-      if (!inheritsPermissions()) await handle.chmod(mode ?? (old?.mode ?? defaultMode) & 0o7777)
+      if (!inheritsPermissions() && exactMode !== undefined) await handle.chmod(exactMode & 0o7777)
       await handle.sync()
     } finally {
       await handle.close()

@@ -54,7 +54,7 @@ export class OutputWriter {
   async #replace(output: Buffer, reads: readonly DataRead[]): Promise<RenderFailure | undefined> {
     const { disk, status } = this.#deps
     const destination = this.#destination
-    const differs = await disk.add(() => destination.stage(output))
+    const differs = await disk.add(() => destination.stage(output, reads))
     const failure = differs ? await this.#check(reads) : undefined
     if (failure !== undefined) return failure
     this.reads = reads
