@@ -23,6 +23,7 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
     createDataDir(dataDir)
     checkDataDirFormat(dataDir)
     assertUsable(dataDir)
+    ignoreInGit(dataDir, log)
     return openPersistence(dataDir, clock, log)
   } catch (error) {
     if (error instanceof MusterError && error.code === 'DATA_FORMAT') throw error
@@ -51,6 +52,16 @@ function createDataDir(dataDir: string): void {
     // So that the next start tries again.
     fs.rmdirSync(dataDir)
     throw error
+  }
+}
+
+/** The default directory is below the working directory, which is often a git work tree. */
+function ignoreInGit(dataDir: string, log: Logger): void {
+  const file = path.join(dataDir, '.gitignore')
+  try {
+    if (!fs.existsSync(file)) replaceFileSync(file, '# The data directory of muster holds secrets.\n*\n')
+  } catch (error) {
+    log.warn('cannot write the .gitignore of the data directory', { error: errorMessage(error) })
   }
 }
 

@@ -21,7 +21,7 @@ import {
   validSettings,
 } from './checks.js'
 import { initFileIn, missingInitFile } from '../init-file.js'
-import { addressWarnings, etcdWarnings, gitWarnings, tokenWarnings } from './warnings.js'
+import { addressWarnings, etcdWarnings, tokenWarnings } from './warnings.js'
 
 interface ClusterInitDeps {
   readonly config: AgentConfig
@@ -134,11 +134,7 @@ export class ClusterInit {
       SnapshotDirectory: next.snapshots.directory,
       Uid: process.geteuid?.() ?? -1,
       Gid: process.getegid?.() ?? -1,
-      Warnings: [
-        ...gitWarnings(path.resolve(file), path.resolve(next.dataDir)),
-        ...addressWarnings(next),
-        ...(await etcdWarnings(next)),
-      ],
+      Warnings: [...addressWarnings(next), ...(await etcdWarnings(next))],
       Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential.secret),
     }
   }

@@ -1,5 +1,3 @@
-import fs from 'node:fs'
-import path from 'node:path'
 import { assertRoleSupported, fileAndLine, type Settings } from '../../config/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
@@ -27,30 +25,6 @@ export const addressWarnings = ({ advertiseAddr }: Settings): readonly string[] 
         `only agents on this machine can join ${advertiseAddr}\n  to let other machines join, change bind_addr and restart the agent`,
       ]
     : []
-
-/** Both paths get the encryption key and the management token. Whether git ignores them is not checked. */
-export const gitWarnings = (file: string, dataDir: string): readonly string[] =>
-  [file, dataDir].flatMap(target => {
-    const workTree = workTreeOf(realPath(target === file ? path.dirname(file) : target))
-    return workTree === undefined
-      ? []
-      : `${target} has the encryption key and the management token, and is in the git work tree ${workTree}\n  `
-          + `add ${path.basename(target)} to .gitignore before your next commit`
-  })
-
-function workTreeOf(directory: string): string | undefined {
-  if (fs.existsSync(path.join(directory, '.git'))) return directory
-  return directory === path.dirname(directory) ? undefined : workTreeOf(path.dirname(directory))
-}
-
-/** A directory may be a link into a checkout. */
-function realPath(directory: string): string {
-  try {
-    return fs.realpathSync(directory)
-  } catch {
-    return directory
-  }
-}
 
 /** Names what runs without a token, and so stops working under a default policy of deny. */
 export function tokenWarnings(agent: Pick<AgentApi, 'services' | 'checks' | 'declared'>): readonly string[] {

@@ -1,4 +1,4 @@
-// @requires etcd
+// @requires etcd git
 import t from 'tap'
 import { onMachine, script, session } from './init-steps.js'
 
@@ -48,12 +48,12 @@ t.test('it completes a set-up whose file exists, whether or not the agent has re
   ),
 )
 
-t.test('it warns about a git work tree, survives a second network, and does not bring back a replaced token', t =>
+t.test('it keeps its secrets out of git, survives a second network, and does not bring back a replaced token', t =>
   onMachine(
     t,
-    script('mkdir .git && start && init'),
-    script(`[ "$(cat code)" = 0 ] && grep -q "10-init.json5 has the encryption key .* in the git work tree $PWD" err`),
-    script('[ "$(grep -c "to .gitignore" err)" = 2 ]'),
+    script('git init -q && start && init'),
+    script('[ "$(cat code)" = 0 ] && git add -A && git ls-files > staged && grep -qx conf/.gitignore staged'),
+    script('[ "$(grep -c -e 10-init -e keyring -e last-good staged)" = 0 ]'),
     script('stop && ip address add 172.17.0.1/16 dev eth0 && start'),
     isSecured,
     script('muster acl agent-tokens && init'),

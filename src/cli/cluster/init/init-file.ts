@@ -7,6 +7,7 @@ import { flushFolderSync } from '../../../lib/fs/durable-files.js'
 import { makePrivateSync } from '../../../lib/fs/private-files.js'
 import type { InitPlan } from '../../../model/cluster-init.js'
 import type { AgentTokenSpec } from '../../acl/agent-token-specs.js'
+import { ignoreInGit } from './ignore-in-git.js'
 
 export type InitTokens = Readonly<Record<AgentTokenSpec['kind'] | 'management', string>>
 
@@ -60,6 +61,7 @@ export function writeInitFile(plan: InitPlan): void {
   // Agents ignore this name.
   const temporary = path.join(directory, `.init-${randomUUID()}.tmp`)
   try {
+    ignoreInGit(plan.File)
     const descriptor = fs.openSync(temporary, 'wx', 0o600)
     try {
       makePrivateSync(temporary)
