@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs/promises'
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { withoutSecretValues } from '../lib/syntax/secret-spans.js'
-import { hasNul } from '../lib/text/decode-text.js'
+import { decodeForDisplay, hasNul } from '../lib/text/decode-text.js'
 import type { LoadedFile } from './loaded-file.js'
 import { withoutComments } from './read/syntax/comments.js'
 
@@ -29,8 +28,8 @@ export async function readRedactedFile(
       .update(buffer.subarray(0, Math.min(bytesRead, maxShown + 1)))
       .digest('hex')
     const cut = bytesRead > maxShown
-    const { length } = legacyHookDecode(buffer.subarray(0, Math.min(bytesRead, maxShown)))
-    const source = legacyHookDecode(buffer.subarray(0, bytesRead))
+    const { length } = decodeForDisplay(buffer.subarray(0, Math.min(bytesRead, maxShown)))
+    const source = decodeForDisplay(buffer.subarray(0, bytesRead))
     if (hasNul(source)) return { text: '', cut: false, hash }
     const text = withoutSecretValues(masksComments ? withoutComments(source, format) : source)
     return { text: text.slice(0, length), cut, hash }

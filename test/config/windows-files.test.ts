@@ -7,7 +7,7 @@ import { readReferenced } from '../../src/config/read/expand.js'
 import { listTemplateConfig } from '../../src/config/template-listing.js'
 import { readSecretFile } from '../../src/declared/kinds/secret-file.js'
 import { makePrivateSync } from '../../src/lib/fs/private-files.js'
-import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
+import { tryReadFile, tryReadForDisplay } from '../../src/lib/fs/try-read-file.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
@@ -72,6 +72,17 @@ for (const [encoding, bytes] of [
     t.throws(() => readSecretFile(file), { code: 'SECRET_FILE', message: /secret .*save it as UTF-8$/ })
   })
 }
+
+t.test('UTF-8 that was appended to UTF-16 cannot be recovered from what is shown', async t => {
+  const conf = openConf(t, {})
+  const file = conf.path('acl.hcl')
+  const appended = Buffer.from('acl { tokens { agent = "open-sesame" } }\r\n')
+  fs.writeFileSync(file, Buffer.concat([Buffer.from('\ufeff# größe\r\n', 'utf16le'), appended]))
+  const quoted = report('text', { diagnostics: conf.load().diagnostics, files: [], sourceOf: tryReadForDisplay })
+  const view = (await readRedactedFile({ path: file, format: 'hcl' }))?.text ?? ''
+  t.match([quoted, view], ['acl.hcl:2', '# größe'])
+  t.notMatch(Buffer.from(quoted + view, 'utf16le').toString(), 'sesame')
+})
 
 t.test('a stored last good version with a NUL character still loads', async t => {
   const text = `/* \0 */ ${JSON.stringify(web)}`

@@ -16,7 +16,7 @@ import {
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
-import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
 import { flagValue, type FlagSpec } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
@@ -87,7 +87,7 @@ export const command: CliCommand = {
         report('text', {
           diagnostics: diagnostics.map(withRootAdvice),
           files: files.map(file => file.path),
-          sourceOf: tryReadFile,
+          sourceOf: tryReadForDisplay,
         }),
       )
     if (settings === undefined || diagnostics.some(({ severity }) => severity === 'error')) return 2

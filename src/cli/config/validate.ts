@@ -2,7 +2,7 @@ import path from 'node:path'
 import { decodeText } from '../../lib/text/decode-text.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
 import {
   diagnosticText,
   expandEnvFlag,
@@ -93,7 +93,7 @@ export const command: CliCommand = {
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')
       && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)
-    const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : tryReadFile(file))
+    const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : tryReadForDisplay(file))
     // Machine-readable formats always print a complete document. Text is omitted if there are no diagnostics, or with
     // -quiet if the files are valid.
     const silent = reportFormat === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))

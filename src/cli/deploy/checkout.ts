@@ -18,7 +18,7 @@ import {
 } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
-import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { shortCommit } from '../../model/revision.js'
 import { allDiagnostics } from '../config/all-diagnostics.js'
@@ -115,7 +115,7 @@ export class Checkout {
     if (diagnostics.length === 0) return undefined
     const original = (text: string): string => text.replaceAll(this.#localTarget, () => `${this.#deps.target}/`)
     const written = diagnostics.map(diagnostic => withOriginalColumn(diagnostic, original))
-    const sourceOf = (file: string): string => original(tryReadFile(file) ?? '')
+    const sourceOf = (file: string): string => original(tryReadForDisplay(file) ?? '')
     return report('text', { diagnostics: written, files: [...files], sourceOf, highlight }).replaceAll(
       this.#root + path.sep,
       '',
@@ -202,7 +202,7 @@ const pathsOf = (root: string, host: string): readonly string[] => [
 /** @param original restores the text of a file as the commit has it */
 function withOriginalColumn(diagnostic: Diagnostic, original: (text: string) => string): Diagnostic {
   const { at } = diagnostic
-  const line = at && tryReadFile(at.file)?.split(/\r\n|[\n\r]/)[at.line - 1]
+  const line = at && tryReadForDisplay(at.file)?.split(/\r\n|[\n\r]/)[at.line - 1]
   if (at === undefined || line === undefined) return diagnostic
   return { ...diagnostic, at: { ...at, column: original(line.slice(0, at.column - 1)).length + 1 } }
 }

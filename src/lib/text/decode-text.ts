@@ -1,4 +1,4 @@
-import { TextDecoder, getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+import { TextDecoder, getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { MusterError } from '../errors.js'
 
 /**
@@ -22,6 +22,15 @@ export function decodeText(bytes: Uint8Array, source: string): string {
  * text, so it must never be shown.
  */
 export const hasNul = (text: string): boolean => text.includes('\0')
+
+/**
+ * Decodes a file that is only to be shown, whatever its errors. Where a program has appended UTF-8 to UTF-16, each two
+ * letters decode as one character above U+08FF, which hides secrets from masking. Such characters are replaced.
+ */
+export function decodeForDisplay(bytes: Uint8Array): string {
+  const text = legacyHookDecode(bytes)
+  return getBOMEncoding(bytes)?.startsWith('utf-16') === true ? text.replace(/[\u0900-\uffff]/g, '\ufffd') : text
+}
 
 /** The fix is part of the message, because many callers put only the message into an error of their own. */
 const encodingError = (problem: string): MusterError => new MusterError('ENCODING', `${problem}; save it as UTF-8`)
