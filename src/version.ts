@@ -17,7 +17,7 @@ const previousRank = rankOf(previousRelease)
 export const isOutdated = (build: string): boolean => rankOf(build) < previousRank
 
 /** What to do about an agent that is older than {@link previousRelease}. */
-export const outdatedRemedy = `upgrade all agents to ${previousRelease} first, or stop all agents and upgrade them together`
+export const outdatedRemedy = `upgrade that agent; if servers are still that old, upgrade all agents to ${previousRelease} first, or stop all agents and upgrade them together`
 
 /** The oldest Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'

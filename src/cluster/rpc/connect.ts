@@ -156,13 +156,16 @@ const isNoTls = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   /^ERR_SSL_(?:WRONG_VERSION_NUMBER|.*_ALERT_HANDSHAKE_FAILURE)$/.test(code)
   || (code === 'ECONNRESET' && message.includes('before secure TLS'))
 
+/** A peer rejects a connection beyond its limit before the handshake, so it cannot give the reason. */
+const orLimit = 'or this address has reached its limits.rpc_max_conns_per_client'
+
 const noTls = (cause: Error, { serverName }: AgentIdentity): MusterError =>
   serverName === undefined
-    ? new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no encryption key', {
+    ? new MusterError('PEER_CLEAR_TEXT', `it ended the handshake: it may have no encryption key, ${orLimit}`, {
         cause,
-        hint: 'check that this is its cluster port (8301, WAN 8302), and configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
+        hint: 'check its log, and that this is its cluster port (8301, WAN 8302); if it has no key, configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
       })
-    : new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no certificate', {
+    : new MusterError('PEER_CLEAR_TEXT', `it ended the handshake: it may have no certificate, ${orLimit}`, {
         cause,
         hint: 'configure it with "cert_file" and "key_file"; until all agents have them, do not set "verify_outgoing"',
       })
