@@ -322,6 +322,8 @@ export const isSingleServer = ({ engine }: Pick<Settings, 'engine'>): boolean =>
 /** Whether the operator accepts that other machines get in without a credential. */
 export const hasConsent = ({ insecure, dev }: Pick<Settings, 'insecure' | 'dev'>): boolean => insecure || dev
 
+export const deniesByDefault = ({ acl }: Pick<Settings, 'acl'>): boolean => acl.enabled && acl.defaultPolicy === 'deny'
+
 /** Whether ACLs are replicated from another datacenter. */
 export const isSecondary = ({
   datacenter,

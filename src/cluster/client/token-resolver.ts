@@ -80,6 +80,8 @@ const maxWaitMs = 500
  * servers are known to be down, the down policy applies at once and lookups go on in the background.
  */
 export class RemoteTokenResolver {
+  /** Whether the last resolution of any token had the default policy `allow`. */
+  serversAllow = false
   readonly #deps: RemoteTokenResolverDeps
   readonly #cache = new SizedCache<CachedToken>(maxCached)
   readonly #inFlight = new Map<string, { readonly startedAt: number; readonly done: Promise<void> }>()
@@ -243,6 +245,7 @@ export class RemoteTokenResolver {
       const described = readDescribedToken(
         await pool.call(method, {}, { timeout: timeoutMs, mayRetry: true, token: secret, isForApplication: true }),
       )
+      this.serversAllow = described.defaultPolicy === 'allow'
       const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
       this.#store(
         secret,

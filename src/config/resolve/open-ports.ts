@@ -2,7 +2,7 @@
 
 import { hostPort } from '../../lib/net/host-port.js'
 import { isLoopback } from '../../lib/net/listen.js'
-import { hasConsent, isSingleServer, type Settings } from '../settings.js'
+import { deniesByDefault, hasConsent, isSingleServer, type Settings } from '../settings.js'
 import type { Diagnostic, Origin } from '../types.js'
 
 export const insecurePortCode = 'insecure-port'
@@ -36,7 +36,7 @@ export const mayOpenClusterPorts = (settings: ClusterSecurity, hasKey: boolean):
  * @param hasKey whether the agent has an encryption key, in its settings or in its data directory
  */
 export function unprotectedPorts(settings: PortSettings, hasKey: boolean): readonly UnprotectedPort[] {
-  const { acl, tls, encryption, ports, cluster, server, engine } = settings
+  const { tls, encryption, ports, cluster, server, engine } = settings
   const beyondLoopback = (hosts: readonly string[], port: number): readonly string[] =>
     hosts
       .filter(host => port >= 0 && !isLoopback(host) && !host.startsWith('unix://'))
@@ -45,7 +45,7 @@ export function unprotectedPorts(settings: PortSettings, hasKey: boolean): reado
     const { text, isPending } = settings.writtenAddresses[kind]
     return isPending && ports[kind] >= 0 ? [text] : beyondLoopback(settings.addresses[kind], ports[kind])
   }
-  const denies = acl.enabled && acl.defaultPolicy === 'deny'
+  const denies = deniesByDefault(settings)
   // Only ACLs decide who gets an auto_encrypt certificate.
   const isOpenToStrangers = !verifiesAgents(settings, hasKey) || (settings.autoEncrypt.allowTls && !denies)
   // An agent that has yet to enroll opens no cluster port.

@@ -16,6 +16,8 @@ export interface PermissionsSource {
   of(secret: string): Caller | Promise<Caller>
   /** Resolves a cached token again. Present only if tokens are cached. Never rejects. */
   refresh?(secret: string): Promise<void>
+  /** Present on a client agent, whose callers get the default policy of its servers. */
+  readonly serversAllow?: boolean
 }
 
 export interface AccessDeps {
@@ -61,6 +63,10 @@ export class Callers {
 
   get enforced(): boolean {
     return this.#deps !== undefined
+  }
+
+  get serversAllow(): boolean {
+    return this.#deps?.permissions.serversAllow === true
   }
 
   /**

@@ -27,6 +27,7 @@ import {
   type ForwardDestination,
   type ForwardingInput,
 } from '../middleware/forwarding.js'
+import { needsDenyHeader, notDenyingError } from '../middleware/guards.js'
 import { requestFromNode } from './node-requests.js'
 import type { Prepared } from './prepared.js'
 import { exchangeOf, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
@@ -210,7 +211,8 @@ export class Endpoints {
     const operation = operationOf(endpoint, method)
     if (operation === undefined) return text(`method ${method} not allowed`, 405, allowHeader(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
-    if (clusterPort === undefined) guards.checkBootstrap(path, exchange.client)
+    if (clusterPort === undefined) guards.checkBootstrap(path, exchange)
+    else if (!guards.denies && exchange.header(needsDenyHeader) !== undefined) throw notDenyingError()
     if (clusterPort === undefined) rejectTenancy(path, query, exchange.header)
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }
@@ -302,6 +304,8 @@ export class Endpoints {
       ? this.#callers.ofLocalCredential(this.#deps.clock)
       : (decided ?? this.#callers.of(secret, clusterPort !== undefined))
     const checked = (caller: Caller): Caller => {
+      if (this.#callers.serversAllow && clusterPort === undefined && prepared.guards.reliesOnDeny(exchange.client))
+        throw notDenyingError()
       checkAccessRequirements(caller, requires, { rest, query })
       checkAgentWrite(caller, { method, query }, endpoint, prepared.settings.nodeName)
       return caller
@@ -319,7 +323,7 @@ export class Endpoints {
     parsed: ParsedTarget,
     body?: Buffer,
   ): Promise<ApiResponse | undefined> {
-    const { settings, common } = this.#prepared()
+    const { settings, common, guards } = this.#prepared()
     const { query, url } = parsed
     const isFirstHop = exchange.clusterPort === undefined
     const own = isFirstHop ? this.#callers.defaultToken : ''
@@ -331,6 +335,7 @@ export class Endpoints {
         ...(isFirstHop
           ? [agentHeader, headerText(settings.nodeName), consulVersionHeader, settings.consulVersion]
           : []),
+        ...(isFirstHop ? guards.denyHeaders(exchange.client) : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
       ],
       responseHeaders: isFirstHop ? common : [],

@@ -29,6 +29,7 @@ export async function requestFromNode(
   const secret = secretOf(query, exchange.header) || defaultToken
   const { nodeName, consulVersion } = prepared.settings
   const headers = [agentHeader, headerText(nodeName), consulVersionHeader, consulVersion]
+  headers.push(...prepared.guards.denyHeaders(exchange.client))
   if (exchange.client !== undefined) headers.push('x-forwarded-for', exchange.client)
   const method = exchange.method === 'PUT' ? 'PUT' : 'GET'
   const disconnected = new AbortController()

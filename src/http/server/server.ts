@@ -42,6 +42,7 @@ import { createFragments } from '../reads/fragments-for.js'
 import { BodySerializer } from '../response/body-serializer.js'
 import { headerValue, type HeaderList } from '../header-list.js'
 import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
+import { needsDenyHeader } from '../middleware/guards.js'
 import type { HttpServer, HttpServerOptions } from './types.js'
 import { WatchLimit } from '../limits/watch-limit.js'
 
@@ -287,6 +288,10 @@ class AgentHttpServer implements HttpServer {
   }
 
   #cacheKeyPrefix(headers: HeaderList, isForwarded: boolean): string | undefined {
+    // If the default policies of two agents differ, the response depends on the caller's address.
+    const { denies } = this.#prepared.guards
+    if (denies ? this.#callers.serversAllow : isForwarded && headerValue(headers, needsDenyHeader) !== undefined)
+      return undefined
     const callerKey = this.#callers.cacheKeyFromHeaders(headers, isForwarded)
     if (callerKey === undefined || !isForwarded) return callerKey
     return versionPrefix(consulOf(headerValue(headers, consulVersionHeader)), this.#prepared.settings) + callerKey

@@ -45,7 +45,9 @@ t.test('only a caller on loopback may bootstrap ACLs, unless the operator has co
 echo '{ client_addr: "0.0.0.0", acl: { enabled: true, default_policy: "deny" } }' > conf/agent.json5`,
     blocks: [
       script(`${agent} > log 2>&1 &\nmuster ready -wait=60s -level=serving`),
-      session(`$ ${bootstrap('10.41.0.1')}\n403\n$ ${bootstrap('127.0.0.1')}\n200\n`),
+      session(
+        `$ ${bootstrap('10.41.0.1')}\n403\n$ ${bootstrap("-H 'X-Forwarded-For: 10.41.0.9' 127.0.0.1")}\n403\n$ ${bootstrap('127.0.0.1')}\n200\n`,
+      ),
       script(
         `kill $!; wait $! || true; rm -r data\n${agent} -insecure > log 2>&1 &\nmuster ready -wait=60s -level=serving`,
       ),
@@ -69,3 +71,25 @@ $ muster members | grep -c server
     ],
   }),
 )
+
+for (const acl of ['enabled = false', 'enabled = true'])
+  t.test(`a client agent that denies serves no other machine while its server has ACLs with ${acl}`, t => {
+    const codeOf = (request: string) => `curl -s -o /dev/null -w '%{http_code}\\n' ${request}`
+    return runBlocks(t, {
+      before,
+      blocks: [
+        script(`muster agent -server -bootstrap -node=s -data-dir=s -bind=127.0.0.2 -client=127.0.0.2 -hcl='acl { ${acl} }' > s.log 2>&1 &
+${agent} -bind=127.0.0.1 -client='127.0.0.1 10.41.0.1' -retry-join=127.0.0.2 -retry-interval=1s -hcl='acl { enabled = true, default_policy = "deny" }' > log 2>&1 &
+muster ready -wait=60s && muster kv put color red && muster kv get color`),
+        session(`$ ${codeOf('10.41.0.1:8500/v1/kv/color')}
+403
+$ ${codeOf('-X DELETE 10.41.0.1:8500/v1/kv/color')}
+403
+$ ${codeOf(`-X PUT -d '{"Name": "web"}' 10.41.0.1:8500/v1/agent/service/register`)}
+403
+$ muster kv get color
+red
+`),
+      ],
+    })
+  })
