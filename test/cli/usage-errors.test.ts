@@ -51,17 +51,17 @@ t.test('the CLI rejects unexpected arguments, or ignores them with a note where 
   })
 })
 
-t.test('the CLI treats an invalid boolean environment variable as false and prints a warning', async t => {
+t.test('the CLI rejects an invalid boolean environment variable', async t => {
   const { port } = await startApiStub(t, { 'GET /v1/agent/members': { body: [] } })
   for (const [name, value] of [
     ['CONSUL_HTTP_SSL', 'yes'],
     ['CONSUL_HTTP_SSL_VERIFY', 'no'],
   ] as const) {
     const { code, err } = await commandLine(['members'], { port, env: { [name]: value } })
-    t.equal(code, 2)
-    t.match(err, `${name} (or MUSTER_${name.slice('CONSUL_'.length)}) is "${value}", which counts as false`)
+    t.equal(code, 1)
+    t.match(err, `${name} (or MUSTER_${name.slice('CONSUL_'.length)}) is "${value}"\n  write true or false`)
   }
-  t.notMatch((await commandLine(['members'], { port, env: { CONSUL_HTTP_SSL: 'F' } })).err, 'counts as')
+  t.notMatch((await commandLine(['members'], { port, env: { CONSUL_HTTP_SSL: 'F' } })).err, 'true or false')
 })
 
 t.test("if ACLs filter out a whole result, the CLI prints the agent's permission hint once", async t => {

@@ -11,7 +11,7 @@ import {
 import type { ApiToken } from './objects.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
-/** Output lines for each token, and whether the agent received all the tokens it needs. */
+/** Output lines for each token, and whether the agent got all its tokens and the replaced ones were deleted. */
 export interface ProvisionedTokens {
   readonly lines: readonly string[]
   readonly isComplete: boolean
@@ -43,7 +43,15 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
     if (isSet) replaced.push(...previousTokens(existing, spec.kind, agent))
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
-  for (const token of replaced) lines.push(await deleteReplaced(client, token))
+  for (const { AccessorID, Description } of replaced) {
+    const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
+    isComplete &&= response.status === 200
+    lines.push(
+      response.status === 200
+        ? `   Deleted the replaced token ${AccessorID} (${Description})`
+        : `   The replaced token ${AccessorID} is still valid: ${errorMessage(unexpected(response))}`,
+    )
+  }
   lines.push(
     '',
     previous.limit === undefined
@@ -51,13 +59,6 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
       : 'To lift the limit on what its files may register, repeat this command with -all-services.',
   )
   return { lines, isComplete }
-}
-
-async function deleteReplaced(client: ApiClient, { AccessorID, Description }: ApiToken): Promise<string> {
-  const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
-  return response.status === 200
-    ? `   Deleted the replaced token ${AccessorID} (${Description})`
-    : `   Warning: the replaced token ${AccessorID} is still valid: ${errorMessage(unexpected(response))}`
 }
 
 /** The outcome for one token: its output line and any warning from the agent. */

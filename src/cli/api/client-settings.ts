@@ -125,14 +125,16 @@ function variableValue(env: Io['env'], name: string): string | undefined {
   return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(isNonEmpty)
 }
 
-/** Parses a boolean variable. An invalid value prints a warning and counts as false, as in Consul's CLI. */
+/** Parses a boolean variable. An invalid value is an error, because counting it as false would turn TLS off. */
 function boolVariable(io: Io, name: string, defaultValue: boolean): boolean {
   const text = variableValue(io.env, name)
   if (text === undefined) return defaultValue
   const value = parseBool(text)
   if (value === undefined)
-    io.err(`Warning: CONSUL_${name} (or MUSTER_${name}) is "${text}", which counts as false: write true or false\n`)
-  return value ?? false
+    throw new MusterError('CLI_SETTINGS', `CONSUL_${name} (or MUSTER_${name}) is "${text}"`, {
+      hint: 'write true or false',
+    })
+  return value
 }
 
 function parseAddress(address: string, ssl: boolean): ClientSettings['target'] {

@@ -67,7 +67,7 @@ For each other agent, create a file and copy it into its configuration directory
 t.test("acl agent-tokens sets the agent's tokens without bootstrapping, and exits with 1 if any fails", async t => {
   const stub = await startApiStub(t, responses)
   const failed = await runCommand(stub, ['acl', 'agent-tokens'])
-  t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /^The agent lacks a token/ })
+  t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /were not all replaced/ })
   const all = await startApiStub(t, { ...responses, 'PUT /v1/agent/token/dns': {} })
   t.match(await runCommand(all, ['acl', 'agent-tokens']), { code: 0, out: /\n {3}dns +a1 / })
   t.notOk(all.requests.includes('PUT /v1/acl/bootstrap'))
@@ -101,4 +101,7 @@ t.test('acl agent-tokens deletes the ACL tokens that it replaces on this agent, 
   await runCommand(stub, ['acl', 'agent-tokens'])
   const deleted = stub.requests.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
   t.strictSame(deleted, ['a1', 'own'])
+  const listsOwn = { 'GET /v1/acl/tokens': { body: tokens.slice(0, 1) }, 'PUT /v1/agent/token/dns': {} }
+  const undeletable = await startApiStub(t, { ...responses, ...listsOwn })
+  t.match(await runCommand(undeletable, ['acl', 'agent-tokens']), { code: 1, out: /token own is still valid/ })
 })

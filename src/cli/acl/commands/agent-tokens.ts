@@ -45,6 +45,7 @@ export const command: CliCommand = {
       }
       const { lines, isComplete } = await provisionAgentTokens(client, allServices)
       io.out(`${lines.join('\n')}\n`)
-      if (!isComplete) throw aclCommandError('The agent lacks a token', 'see the output above for the reason')
+      if (!isComplete)
+        throw aclCommandError('The tokens of the agent were not all replaced', 'see the output above for the reason')
     }),
 }
