@@ -5,6 +5,7 @@ import type { DnsServer } from '../dns/index.js'
 import type { HttpServer } from '../http/index.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentCertificates } from './cluster/certificates.js'
+import { pendingKeyRemedy } from './cluster/keyring-file.js'
 import type { DeclaredTemplates } from './consumers/declared-templates.js'
 import type { StartConfig } from './startup/read-config.js'
 import type { MoveFailures } from './roles/move-failures.js'
@@ -47,7 +48,7 @@ export function agentProblems(deps: AgentProblemsDeps, components: AgentComponen
   const usesConfiguredKey = (): boolean =>
     (deps.identities.agent.keyring?.keys[0].text ?? '') === agent.configuredSettings?.encryption.encrypt
   return [
-    configProblems(agent, usesConfiguredKey),
+    configProblems(agent, usesConfiguredKey, () => pendingKeyRemedy(agent.configuredSettings ?? settings)),
     overrideProblems(agent),
     addressProblems,
     certificateProblems(certificates, () => agent.settings.tls, clock),

@@ -22,6 +22,7 @@ import { withEnrollment } from './roles/enrolling-role.js'
 import { markFormat, removeStaleTempFiles } from './startup/data-dir.js'
 import { openMachine } from './cluster/open-machine.js'
 import { openIdentities } from './cluster/identity.js'
+import { watchKeyUse } from './cluster/watch-key-use.js'
 import { persistRole } from './startup/role-file.js'
 import { isSingleServer } from '../config/index.js'
 import { openDns } from './open-dns.js'
@@ -337,6 +338,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     gate.close()
   })
   gate.start()
+  watchKeyUse(deps, { agent, membership, catalog })
   await startAgent(agent, role, log.child('agent'))
 
   // Watches and templates start last, because they use the HTTP API.

@@ -8,44 +8,117 @@ import type { JoinFailure } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
+import { readEnrollment } from '../../setup/index.js'
 import { keyringPath } from '../startup/data-dir.js'
+import { keyDecision, persistKeyRecord, readKeyRecord, type KeyRecord } from './key-record.js'
+
+type KeySettings = Pick<Settings, 'dataDir' | 'encryption'>
 
 /** Consul's keyring file: a JSON array with the primary key first. Undefined if the agent uses none. */
-const keyringFileOf = ({ dataDir, encryption }: Pick<Settings, 'dataDir' | 'encryption'>): string | undefined =>
+const keyringFileOf = ({ dataDir, encryption }: KeySettings): string | undefined =>
   dataDir === '' || encryption.disableKeyringFile ? undefined : keyringPath(dataDir)
 
+/** Returns the ID of the key that the operator has set, or ''. An enrollment's key only initializes the keyring. */
+function configuredKeyId({ dataDir, encryption: { encrypt } }: KeySettings): string {
+  return encrypt === '' || encrypt === readEnrollment(dataDir)?.key ? '' : readEncryptionKey(encrypt).id
+}
+
 /**
- * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence because the keys may have
- * been rotated. `encrypt` only initializes it.
- * @throws MusterError KEYRING_FILE if the file is unusable
+ * Reads the keyring file and compares `encrypt` with it. `keys` is undefined if `encrypt` initializes the keyring.
+ * @throws MusterError KEYRING_FILE
+ */
+function inspect(settings: KeySettings, file: string) {
+  const keys = readKeys(file)
+  const record = readKeyRecord(file)
+  const configured = configuredKeyId(settings)
+  const ids = keys?.map(({ id }) => id)
+  const decision = ids === undefined || configured === '' ? undefined : keyDecision(configured, ids, record)
+  if (decision === 'reject') throw changedKeyError(file)
+  const nextRecord: KeyRecord = {
+    configured: configured === '' ? (record?.configured ?? '') : configured,
+    members: record?.members ?? (keys === undefined ? 'never' : 'unknown'),
+  }
+  return { keys: decision === 'replace' ? undefined : keys, decision, nextRecord }
+}
+
+const changedKeyError = (file: string): MusterError =>
+  new MusterError('KEYRING_FILE', `"encrypt" has changed to a key that is not in the keyring ${file}`, {
+    hint:
+      'to rotate the key, let the agent run with the previous value, and run "muster keyring -install NEW", '
+      + '"muster keyring -use NEW" and "muster keyring -remove OLD"; then set "encrypt" to the new key. '
+      + `If the other agents already use the new key, delete ${file} and restart this agent. `
+      + 'If the previous key has leaked, do not rotate it: stop all agents, delete that file on each, and start them with the new key',
+  })
+
+/**
+ * Checks that an agent could start with this `encrypt` and its keyring file. Writes nothing.
+ * @throws MusterError KEYRING_FILE, as {@link openKeyring} does
+ */
+export function assertKeyUsable(settings: KeySettings): void {
+  const file = keyringFileOf(settings)
+  if (file !== undefined) inspect(settings, file)
+}
+
+/** Returns what to do about an `encrypt` with which a running agent would not start again. */
+export function pendingKeyRemedy(settings: KeySettings): string | undefined {
+  try {
+    assertKeyUsable(settings)
+    return undefined
+  } catch (error) {
+    return error instanceof MusterError ? `a restart would fail; ${error.hint ?? error.message}` : undefined
+  }
+}
+
+/**
+ * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence over an unchanged
+ * `encrypt`, because the keys may have been rotated.
+ * @throws MusterError KEYRING_FILE if the file is unusable, or `encrypt` has changed to a key that the file lacks
  */
 export function openKeyring(settings: Settings, log: Logger): Keyring | undefined {
   const { encrypt } = settings.encryption
   const file = keyringFileOf(settings)
+  if (file === undefined) return encrypt === '' ? undefined : new Keyring([readEncryptionKey(encrypt)], () => undefined)
   const persist = (encodedKeys: readonly string[]): void => {
-    if (file !== undefined) write(file, encodedKeys)
+    write(file, encodedKeys)
   }
-  const persisted = file === undefined ? undefined : readKeys(file)
-  if (persisted !== undefined) {
+  const { keys, decision, nextRecord } = inspect(settings, file)
+  if (keys !== undefined) {
     if (encrypt === '')
       log.info('using the keyring in the data directory although "encrypt" is not set', {
         file,
         remedy: 'to return to plaintext, remove the file and restart',
       })
-    else if (settings.enrollment !== 'done' && persisted.every(({ text }) => text !== encrypt))
+    if (decision === 'stale')
       log.warn('using the keyring in the data directory and ignoring "encrypt"', {
         file,
         remedy: 'change keys with "muster keyring"; to start over with "encrypt", remove the file and restart',
       })
-    return new Keyring(persisted, persist)
+    persistKeyRecord(file, nextRecord)
+    return new Keyring(keys, persist)
   }
   if (encrypt === '') return undefined
-  // Until the file is written, a restart gets the same key from `encrypt`.
-  if (file !== undefined)
-    writeOrRetry(file, () => {
-      persist([encrypt])
-    })
+  if (decision === 'replace') log.info('replaced the keyring, because "encrypt" has changed', { file })
+  // Until the file is written, a restart gets the same key from `encrypt`. The record must therefore come second.
+  writeOrRetry(file, () => {
+    persist([encrypt])
+    persistKeyRecord(file, nextRecord)
+  })
   return new Keyring([readEncryptionKey(encrypt)], persist)
+}
+
+/**
+ * Updates the record beside the keyring with what a running agent has learned.
+ * @param encrypt the value that the files have now, which is accepted if the keyring has that key
+ */
+export function updateKeyRecord(settings: KeySettings, encrypt: string, members: KeyRecord['members']): void {
+  const file = keyringFileOf(settings)
+  const record = file === undefined ? undefined : readKeyRecord(file)
+  if (file === undefined || record === undefined) return
+  const id = configuredKeyId({ ...settings, encryption: { ...settings.encryption, encrypt } })
+  persistKeyRecord(file, {
+    configured: readKeys(file)?.some(key => key.id === id) === true ? id : record.configured,
+    members: record.members === 'seen' || members === 'unknown' ? record.members : members,
+  })
 }
 
 /** Removes a keyring file that lacks a key, since the file would override it. @throws MusterError KEYRING_FILE */
@@ -67,7 +140,7 @@ export function withKeyringOverride(failures: readonly JoinFailure[], deps: Keyr
 }
 
 interface KeyringDeps {
-  readonly settings: Pick<Settings, 'dataDir' | 'encryption'>
+  readonly settings: KeySettings
   readonly identities: { readonly agent: { readonly keyring?: Pick<Keyring, 'keys'> | undefined } }
 }
 

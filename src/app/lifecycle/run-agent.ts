@@ -6,6 +6,7 @@ import { pause } from '../../lib/async/pause.js'
 import { report, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
+import { assertKeyUsable } from '../cluster/keyring-file.js'
 import { startDaemon, type Daemon, type DaemonOptions } from '../daemon.js'
 import { revertToSingleServer, isClusterOnlyError } from '../roles/revert-to-single-server.js'
 import { MoveFailures } from '../roles/move-failures.js'
@@ -46,8 +47,15 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
 /** Safe beside a running agent, so that a package can find out whether to restart it. */
 async function dryRun(flags: ParsedFlags, io: DaemonIo): Promise<number> {
   const config = tryReadConfig(flags, new EarlyLog(), io)
-  await config?.persistence.discard()
-  return config === undefined ? 1 : 0
+  if (config === undefined) return 1
+  await config.persistence.discard()
+  try {
+    assertKeyUsable(config.settings)
+    return 0
+  } catch (error) {
+    printError(error, io)
+    return 1
+  }
 }
 
 /** State that survives an in-process restart. */

@@ -10,9 +10,10 @@ const formatValue = (value: unknown): string => (orNone(value) === value ? JSON.
 /**
  * The diagnostics of the last reload, and the settings that wait for a restart.
  * @param usesConfiguredKey whether the agent already uses the key in `encrypt`, as it does after a key rotation
+ * @param keyRemedy returns what to do if a restart would reject that key
  */
 export const configProblems =
-  (agent: AgentApi, usesConfiguredKey: () => boolean): ProblemSource =>
+  (agent: AgentApi, usesConfiguredKey: () => boolean, keyRemedy?: () => string | undefined): ProblemSource =>
   caller => {
     const { lastReload } = agent
     if (lastReload.diagnostics.length + lastReload.needsRestart.length === 0) return []
@@ -43,7 +44,7 @@ export const configProblems =
       code: 'restart-required',
       subject: key,
       cause: `running with ${formatValue(running)}, but the file specifies ${formatValue(written)}`,
-      remedy: 'restart the agent to apply it',
+      remedy: (key === 'encrypt' ? keyRemedy?.() : undefined) ?? 'restart the agent to apply it',
       since,
     }))
     return [...inFiles, ...waiting]

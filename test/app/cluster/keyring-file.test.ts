@@ -1,7 +1,13 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import t from 'tap'
-import { openKeyring, removeForeignKeyring } from '../../../src/app/cluster/keyring-file.js'
+import t, { type Test } from 'tap'
+import {
+  assertKeyUsable,
+  openKeyring,
+  pendingKeyRemedy,
+  removeForeignKeyring,
+  updateKeyRecord,
+} from '../../../src/app/cluster/keyring-file.js'
 import { readEncryptionKey } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
@@ -52,6 +58,79 @@ t.test('the "encrypt" setting initializes the keyring file, which takes preceden
   t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'the error does not quote a key')
 })
 
+const third = Buffer.alloc(32, 3).toString('base64')
+
+/** An agent's data directory, with the keyring of an earlier release if `keys` is given. */
+function machine(t: Test, keys?: readonly string[]) {
+  const dataDir = temporaryDirectory(t, keys && { serf: { 'local.keyring': JSON.stringify(keys) } })
+  const settings = (encrypt: string) => settingsWith({ dataDir, encryption: { ...settingsWith().encryption, encrypt } })
+  const serf = path.join(dataDir, 'serf')
+  return {
+    dataDir,
+    settings,
+    start: (encrypt: string) => openKeyring(settings(encrypt), new RecordingLog()),
+    keysAtStart: (encrypt: string) => openKeyring(settings(encrypt), new RecordingLog())?.keys.map(({ text }) => text),
+    learn: (encrypt: string, members: 'seen' | 'never' | 'unknown') => {
+      updateKeyRecord(settings(encrypt), encrypt, members)
+    },
+    files: () => fs.readdirSync(serf).map(name => fs.readFileSync(path.join(serf, name), 'utf8')),
+  }
+}
+
+const rejected = { code: 'KEYRING_FILE', message: '"encrypt" has changed', hint: 'muster keyring -install NEW' }
+
+t.test('a member does not start with a changed key that its keyring lacks', async t => {
+  const { settings, start, keysAtStart, learn, files } = machine(t)
+  start(one)
+  learn(one, 'seen')
+  learn(one, 'never')
+  const before = files()
+  t.throws(() => {
+    assertKeyUsable(settings(other))
+  }, rejected)
+  t.throws(() => start(other), rejected)
+  t.match(pendingKeyRemedy(settings(other)), 'a restart would fail; to rotate')
+  t.notMatch(pendingKeyRemedy(settings(other)), other)
+  t.strictSame(files(), before)
+  t.strictSame(keysAtStart(''), [one])
+  t.throws(() => start(other), rejected, 'also after a start without the setting')
+  t.strictSame(keysAtStart(readEncryptionKey(one).joinKey), [one], 'a join key stands for its key')
+  t.equal(pendingKeyRemedy(settings(one)), undefined)
+})
+
+t.test('an agent that has never met other members switches to a changed key', async t => {
+  const { settings, start, keysAtStart, files } = machine(t)
+  start(one)
+  const before = files()
+  assertKeyUsable(settings(other))
+  t.strictSame(files(), before, 'the check writes nothing')
+  t.strictSame(keysAtStart(other), [other])
+  t.strictSame(keysAtStart(''), [other])
+  t.equal(files().filter(text => text.includes(other)).length, 1, 'only the keyring has the key')
+})
+
+t.test('a key that a rotation has outdated starts, even if it was written while the agent ran', async t => {
+  const { start, keysAtStart, learn } = machine(t)
+  const keyring = start(one)
+  learn(one, 'seen')
+  keyring?.install(other)
+  learn(other, 'seen')
+  keyring?.install(third)
+  keyring?.use(readEncryptionKey(third).id)
+  for (const key of [one, other]) keyring?.remove(readEncryptionKey(key).id)
+  t.strictSame(keysAtStart(other), [third])
+  t.throws(() => start(one), rejected)
+})
+
+t.test('the first start without a record counts as unchanged, and as one of a member', async t => {
+  const { start, keysAtStart, learn } = machine(t, [one])
+  t.strictSame(keysAtStart(other), [one])
+  t.strictSame(keysAtStart(other), [one])
+  t.throws(() => start(third), rejected)
+  learn(other, 'never')
+  t.strictSame(keysAtStart(third), [third], 'its catalog has shown that it is alone')
+})
+
 t.test('an enrollment removes the keyring file only if that lacks its key', async t => {
   const settings = settingsWith({
     dataDir: temporaryDirectory(t, { serf: { 'local.keyring': JSON.stringify([other, one]) } }),
@@ -74,5 +153,5 @@ t.test('a new keyring file and its new directory are both flushed', needs('Linux
   const dataDir = temporaryDirectory(t)
   const flushed = await recordFlushes(t, dataDir)
   openKeyring(settingsWith({ dataDir, encryption: { ...settingsWith().encryption, encrypt: one } }), new RecordingLog())
-  t.strictSame(flushed, ['.', 'serf/local.keyring.tmp', 'serf'])
+  t.strictSame(flushed, ['.', 'serf/local.keyring.tmp', 'serf', 'serf/encrypt.json.tmp', 'serf'])
 })

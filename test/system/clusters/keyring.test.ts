@@ -71,6 +71,29 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   t.match(await late.cli('join', server.address), { code: 1, err: /it has another encryption key \(09633f1e/ })
 })
 
+t.test('an agent with a wrong key accepts the right one, and rejects a change once it is a member', async t => {
+  const { one, other } = testKeys
+  const cluster = await startCluster(t, { servers: 1, clients: 0, conf: encrypted(one) })
+  const [server] = cluster.servers
+  if (server === undefined) throw new Error('no server')
+  const flags = [`-retry-join=${server.address}`]
+  const client = await (await cluster.add({ name: 'c1', role: 'client', flags, conf: encrypted(other) })).start()
+  await until('the join has failed', () => client.output.includes('it has another encryption key'))
+  await client.stop()
+  client.write('encrypt.json', { encrypt: one })
+  await client.start()
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive' })
+  for (const agent of [client, server]) {
+    agent.write('encrypt.json', { encrypt: other })
+    await until('doctor warns of the restart', async () =>
+      (await agent.cli('doctor')).out.includes('a restart would fail'),
+    )
+    await agent.stop()
+    await t.rejects(agent.start())
+    t.match(agent.output, /"encrypt" has changed to a key that is not in the keyring[^]*muster keyring -install/)
+  }
+})
+
 t.test(
   'keyring -use is rejected while an agent lacks the new key, and a key rotation applies to all datacenters',
   async t => {
