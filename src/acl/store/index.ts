@@ -13,13 +13,8 @@ export { TokenPermissions } from './token-permissions.js'
 export { deleteAuthMethod, readAuthMethod, setAuthMethod, type AuthMethodRequest } from './commands/auth-method.js'
 export { createBindingRule, deleteBindingRule, unknownBindType, updateBindingRule } from './commands/binding-rule.js'
 export type { BindingRuleRequest } from './commands/binding-rule.js'
-export {
-  bootstrapAcl,
-  closeBootstrap,
-  completeBuiltinPolicies,
-  initializeAcls,
-  publishInitialToken,
-} from './commands/bootstrap.js'
+export { bootstrapAcl, closeBootstrap, completeBuiltinPolicies, initializeAcls } from './commands/bootstrap.js'
+export { deleteReplacedTokens, publishInitialToken, replacedTokens } from './commands/initial-token.js'
 export { destroyLegacyToken, putLegacyToken } from './commands/legacy.js'
 export { createLoginToken, logout, methodNotFound, type LoginRequest } from './commands/login.js'
 export { createPolicy, deletePolicy, updatePolicy } from './commands/policy.js'

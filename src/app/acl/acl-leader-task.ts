@@ -43,7 +43,7 @@ export async function initializeServerAcls({ settings, load, catalog, clock }: A
 }
 
 /** Whether the file that set `initial_management` was missing at the start, or is missing now. */
-function isTokenRetained({ settingOrigin, diagnostics }: AclInitDeps['load']): boolean {
+export function isTokenRetained({ settingOrigin, diagnostics }: AclInitDeps['load']): boolean {
   const file = settingOrigin('acl.tokens.master')?.file
   if (file === undefined || !isSetupFile(file)) return false
   return !fs.existsSync(file) || diagnostics.some(({ code, at }) => code === 'settings-retained' && at?.file === file)

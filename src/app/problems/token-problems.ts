@@ -9,8 +9,9 @@ const isInitial = ({ type, description }: Token): boolean =>
   type === 'management' && initialDescriptions.includes(description)
 
 /**
- * Reports the tokens from earlier values of `initial_management`. They stay valid, because a new value only adds a
- * token. If the setting is absent, the newest of these tokens is assumed to be in use.
+ * Reports the tokens from earlier values of `initial_management`. Such a token stays valid while another server names
+ * it, or if no server has seen the setting change, as after a restore into new servers. If the setting is absent, the
+ * newest of these tokens is assumed to be in use.
  * @param secret the current value, or ''
  */
 export function initialTokenProblems(catalog: Pick<CatalogReads, 'tokens'>, secret: string): ProblemSource {
@@ -32,7 +33,7 @@ export function initialTokenProblems(catalog: Pick<CatalogReads, 'tokens'>, secr
           code: 'acl-previous-token',
           subject: 'acl.tokens.initial_management',
           cause: `the token ${id} was created from another value of this setting and is still valid, with all permissions`,
-          remedy: `once all servers have the same value, run "muster acl token delete -id=${id}"; to retain the token, change its description`,
+          remedy: `give all servers the same value and restart them; if the token remains, run "muster acl token delete -id=${id}"`,
         }
       })
   }

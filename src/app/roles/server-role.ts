@@ -23,7 +23,7 @@ import { unrestrictedCaller } from '../../policy/index.js'
 import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
-import { startPublishingInitialToken } from '../acl/initial-token.js'
+import { startInitialTokenTask } from '../acl/initial-token.js'
 import { enrollmentReaperTask } from './enrollment-reaper-task.js'
 import { serveEnrollments } from '../../setup/index.js'
 import { MirrorTask } from '../../migration/index.js'
@@ -256,7 +256,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       changeLog.start()
       await backend.start()
       await clusterId.start()
-      if (acl.enabled) startPublishingInitialToken(deps, catalog)
+      if (acl.enabled) startInitialTokenTask(deps, catalog)
       if (isSingleServer) await writeAtStart(deps, () => membership.start()).then(registered.resolve)
       else startOnceLoaded(catalog, membership, deps)
       wan.start()

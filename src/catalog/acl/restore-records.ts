@@ -8,6 +8,10 @@ export interface InitialToken {
   readonly server: string
   /** Of the setting's value, which may be ''. */
   readonly hash: string
+  /** While the setting is removed, the hash of its last value. */
+  readonly removed?: string
+  /** The accessor IDs of the tokens of its earlier values, oldest first. */
+  readonly replaced?: readonly string[]
 }
 
 /** A token or join token that had been deleted, and that a restore has brought back. */
@@ -23,7 +27,12 @@ export interface RevivedToken {
 export const hashOfSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 
 export const { encode: encodeInitialToken, decode: decodeInitialToken } = entryCodec(
-  new FieldTable<InitialToken>({ server: required('string'), hash: required('string') }),
+  new FieldTable<InitialToken>({
+    server: required('string'),
+    hash: required('string'),
+    removed: { shape: 'string' },
+    replaced: { shape: 'strings' },
+  }),
 )
 
 export const { encode: encodeRevivedToken, decode: decodeRevivedToken } = entryCodec(

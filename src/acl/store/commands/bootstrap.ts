@@ -1,13 +1,12 @@
 import { builtinPolicies } from '../../../catalog/acl/management.js'
 import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
-import { encodeInitialToken, hashOfSecret } from '../../../catalog/acl/restore-records.js'
 import { anonymousAccessor } from '../../../model/acl/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
 import { consulVersions, type ConsulVersion } from '../../../consul-version.js'
 import type { Revision } from '../../../store/index.js'
 import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { noValue } from '../../../catalog/fields.js'
-import { aclBootstrapKey, initialTokenKey } from '../../../catalog/keys.js'
+import { aclBootstrapKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
 import { policyWrites } from './policy.js'
@@ -66,21 +65,10 @@ export const initializeAcls =
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
       const mayCreate = !onlyToBootstrap || !state.aclBootstrap.has('done')
       if (initial !== undefined && mayCreate && state.tokens.withSecret(initial.secret) === undefined) {
-        putToken(draft, { ...managementToken(initial, consul.initialTokenDescription, now), type: 'management' })
+        putToken(draft, initialManagementToken(initial, consul, now))
         if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
       }
       return draft.size > 0
-    })(state)
-
-/** Records which management token a server's files name, so that a restore on any server retains that token. */
-export const publishInitialToken =
-  (server: string, secret: string): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const hash = hashOfSecret(secret)
-      if (state.initialTokens.get(server)?.hash !== hash)
-        draft.put(initialTokenKey(server), encodeInitialToken({ server, hash }))
-      return true as const
     })(state)
 
 /** Adds the built-in policies that a snapshot of an earlier release lacks. Does nothing if it had no ACL objects. */
@@ -117,6 +105,11 @@ const anonymousToken = (now: number): TokenData => ({
   secret: anonymousSecret,
   description: 'Anonymous Token',
   createTime: now,
+})
+
+export const initialManagementToken = (ids: TokenIds, consul: ConsulVersion, now: number): TokenData => ({
+  ...managementToken(ids, consul.initialTokenDescription, now),
+  type: 'management',
 })
 
 const managementToken = ({ accessor, secret }: TokenIds, description: string, now: number): TokenData => ({
