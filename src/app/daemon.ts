@@ -166,6 +166,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
       membership: () => running && membership,
     }),
     load: config.initial.load,
+    persistence,
     previousStore:
       singleServerStore === undefined
         ? await PreviousStore.inspect({ settings, declared: config.initial.load.declared, nodeId, clock, log })

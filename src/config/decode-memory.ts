@@ -12,6 +12,12 @@ import { parseText, unreadFile } from './disk/read-file.js'
 import type { ConfigContent } from './read/content.js'
 import { formatOf, type ListedFile } from './read/listing.js'
 
+const isRecord = (key: string): boolean => key === previousSettingsKey || key === removalRecordKey
+
+/** Returns the paths of the files whose last valid versions are stored. */
+export const storedFiles = (stored: readonly { readonly path: string }[]): readonly string[] =>
+  stored.map(({ path }) => path).filter(path => !isRecord(path))
+
 /**
  * Returns the memory that an earlier process has stored.
  * @param stored the last valid version of each file by its path, and the two records
@@ -21,7 +27,7 @@ export function decodeMemory(stored: ReadonlyMap<string, string>, disk: Disk): M
   const listed = (path: string): ListedFile => ({ path, format: formatOf(path, disk.process.format) ?? 'json' })
   const files = new Map<string, FileMemory>()
   for (const [path, text] of stored) {
-    if (path === previousSettingsKey || path === removalRecordKey) continue
+    if (isRecord(path)) continue
     const file = listed(path)
     files.set(path, { file: unreadFile(file), running: undefined, stored: contentOf(file, text, disk) })
   }

@@ -6,6 +6,7 @@ export { checkFromApi, serviceFromApi, type WrittenCheck, type WrittenService } 
 export { completeTemplate, parseWait } from './complete/complete-template.js'
 export { readTemplateFiles, type TemplateFiles } from './template-files.js'
 export { expandTemplates } from './resolve/address-template.js'
+export { storedFiles } from './decode-memory.js'
 export { difference, originOfChange } from './difference.js'
 export { previousSettingsKey, readPreviousSettings } from './decide/settings/previous-settings.js'
 export { copiesDirectory, copyPath, isSetupFile, setupFilesIn } from './decide/settings/setup-files.js'

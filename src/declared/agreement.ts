@@ -9,7 +9,7 @@ export interface ServerFiles {
   readonly isSelf: boolean
   /** An `absent` server is expected back, but does not write now. */
   readonly state: 'alive' | 'absent' | 'failed'
-  /** Undefined if the server never declared anything in the section. */
+  /** Undefined if the server never declared anything in the section, or has lost those files. */
   readonly digest: string | undefined
   /** The revision at which it published the digest, or 0. */
   readonly published: number

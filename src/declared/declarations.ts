@@ -3,7 +3,13 @@ import type { CheckDefinition, Diagnostic, FileSubject, NodeDefinition } from '.
 import type { Problem } from '../lib/problem.js'
 import type { Caller } from '../model/acl/access.js'
 import { sameName } from '../lib/text/same-name.js'
-import type { LookupSubject, PlannedChange } from '../model/catalog/declared.js'
+import {
+  sectionOfType,
+  type DeclaredSection,
+  type LookupSubject,
+  type PlannedChange,
+} from '../model/catalog/declared.js'
+import { DeclaringFiles, type FileRecords } from './declaring-files.js'
 import { dryRun } from './dry-run.js'
 import { objectsOf, type Change, type DeclaredKind, type DeclaredLoad, type Failure, type KindDeps } from './kind.js'
 import { DeclaredAcls } from './kinds/acl.js'
@@ -38,12 +44,13 @@ function withoutDeclaredTokens(references: References, running: DeclaredLoad): R
   return { ...references, isTokenInvalid: secret => references.isTokenInvalid(secret) || isDeclared(secret) }
 }
 
-type DeclarationsDeps = Omit<KindDeps, 'onChange'> & { readonly references?: References }
+type DeclarationsDeps = Omit<KindDeps, 'onChange'> & { readonly records: FileRecords; readonly references?: References }
 
 /** Everything that a server declares for the whole datacenter. */
 export class Declarations {
   readonly #deps: DeclarationsDeps
   readonly #reconcilers: readonly Reconciler[]
+  readonly #files = new Map<DeclaredSection, DeclaringFiles>()
   /** Each plan holds a copy of all files. */
   readonly #plans = new PQueue({ concurrency: 1 })
   #load: DeclaredLoad
@@ -57,13 +64,16 @@ export class Declarations {
   constructor(deps: DeclarationsDeps, load: DeclaredLoad) {
     this.#deps = deps
     this.#load = load
+    for (const section of new Set(Object.values(sectionOfType)))
+      this.#files.set(section, new DeclaringFiles(section, deps.records, load))
+    const filesOf = (section: DeclaredSection): DeclaringFiles | undefined => this.#files.get(section)
     const isLeader = (): boolean => this.#isLeader
     const isComplete = (): boolean => this.#isComplete
     const onChange = (): void => {
       if (!this.#isDelayedUpdate) for (const { quiet } of this.#reconcilers) quiet.restart()
     }
     this.#reconcilers = kinds.map(
-      Kind => new Reconciler(all => new Kind(all), { ...deps, isLeader, isComplete, onChange }),
+      Kind => new Reconciler(all => new Kind(all), { ...deps, isLeader, isComplete, filesOf, onChange }),
     )
     for (const { kind, loop } of this.#reconcilers)
       // The catalog fails to load only if the agent closes first.
@@ -110,6 +120,7 @@ export class Declarations {
       this.#reconcilers.map(async ({ kind, loop, quiet }) => {
         if (!this.#isDelayedUpdate) quiet.restart()
         await kind.update(load)
+        this.#files.get(kind.section)?.update(load)
         if (!load.isExplicit) return
         quiet.end(kind.digest())
         loop.request()
@@ -147,7 +158,9 @@ export class Declarations {
   }
 
   problems(caller: Caller): readonly Problem[] {
-    return this.#reconcilers.flatMap(reconciler => problemsOf(reconciler, this.#failures(reconciler), caller))
+    return this.#reconcilers.flatMap(reconciler =>
+      problemsOf(reconciler, [...this.#failures(reconciler), ...reconciler.orphans], caller),
+    )
   }
 
   /** The problems of the queries or nodes behind a DNS name, as far as the caller may read them. */

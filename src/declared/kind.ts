@@ -100,7 +100,7 @@ export interface DeclaredKind {
 export interface DeclaredLoad {
   readonly declared: Pick<Declared, 'access' | 'objects' | 'configFiles'>
   readonly settings: Settings
-  readonly files: readonly Pick<LoadedFile, 'hasLostContent' | 'subjects'>[]
+  readonly files: readonly Pick<LoadedFile, 'path' | 'state' | 'hasLostContent' | 'subjects'>[]
   /** Requested by a user, so the files that declarations name must be read again. */
   readonly isExplicit: boolean
   /** `REVISION` has changed, so those files must be read again too. */

@@ -43,7 +43,8 @@ export function failureProblems(
     .map(({ code, kind, name, location, cause, remedy }): Problem => {
       if (!mayRead(caller, { resource }, name)) {
         const hint = `use a token with ${resource}:read to see why`
-        return { code, subject: section, cause: `${noun} does not match its config file`, remedy: hint }
+        const what = code === 'declared-orphaned' ? 'is no longer declared' : 'does not match its config file'
+        return { code, subject: section, cause: `${noun} ${what}`, remedy: hint }
       }
       const [, file, line] = /^(.+):(\d+)$/s.exec(location) ?? []
       const at = file === undefined ? undefined : { file, line: Number(line) }

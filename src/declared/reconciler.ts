@@ -1,10 +1,19 @@
-import { extendHistory, publishDigest, setOrigin, unlessDigestsChange, type CatalogReads } from '../catalog/index.js'
+import {
+  extendHistory,
+  orphanObject,
+  publishDigest,
+  unlessDigestsChange,
+  withdrawDigest,
+  type CatalogReads,
+} from '../catalog/index.js'
 import { errorMessage, MusterError } from '../lib/errors.js'
-import { sectionOfType, type DeclaredSection, type DeclaredType } from '../model/catalog/declared.js'
+import { typesOf, type DeclaredSection, type DeclaredType } from '../model/catalog/declared.js'
 import { agreementOf, dissentOf, permittedChanges, serverFiles, type Agreement } from './agreement.js'
 import { ConflictTracker, type LastingConflict } from './conflict-tracker.js'
+import type { DeclaringFiles } from './declaring-files.js'
 import { historyHash, holdIfRetired } from './history.js'
 import type { Change, DeclaredKind, Dissent, Failure, KindDeps } from './kind.js'
+import { noOrphans, orphansOf } from './orphans.js'
 import { QuietPeriod } from './quiet-period.js'
 import { ReconcilerLog } from './reconciler-log.js'
 import { RoundLoop } from './round-loop.js'
@@ -21,6 +30,8 @@ export interface ReconcilerDeps extends KindDeps {
   readonly isLeader: () => boolean
   /** False if a file that may have declared objects has lost its last valid version. */
   readonly isComplete: () => boolean
+  /** Undefined for a section that has no keys, queries or nodes. */
+  readonly filesOf: (section: DeclaredSection) => DeclaringFiles | undefined
 }
 
 /** Changes in stages, and whether this server is the one that writes them. */
@@ -41,6 +52,7 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps
   readonly #conflicts: ConflictTracker
   readonly #log: ReconcilerLog
+  #orphans = noOrphans
   #hasSettled = false
   /** Whether the last round has found objects that the files no longer declare. */
   #hasRetiring = false
@@ -50,7 +62,7 @@ export class Reconciler {
   #isConfirmed = false
   #undeclaredSince: number | undefined
   #unwrittenSince: number | undefined
-  /** Whether this process has seen the files declare objects that may still be in the catalog. */
+  /** Whether this server's files have declared objects that may still be in the catalog. */
   #hasDeclared = false
 
   constructor(createKind: (deps: KindDeps) => DeclaredKind, deps: ReconcilerDeps) {
@@ -60,7 +72,10 @@ export class Reconciler {
       catalog,
       clock,
       round: () => this.#tryRound(),
-      topics: () => [catalog.digests.topics.all(), catalog.members.topics.all(), ...this.kind.topics()],
+      topics: () =>
+        this.orphans.length > 0
+          ? [catalog.topics.all()]
+          : [catalog.digests.topics.all(), catalog.members.topics.all(), ...this.kind.topics()],
     })
     this.kind = createKind({
       ...deps,
@@ -88,6 +103,11 @@ export class Reconciler {
     return [...(this.kind.failures?.() ?? []), ...this.#rejected, ...this.#held]
   }
 
+  /** The objects that are in force although no server declares them any more. */
+  get orphans(): readonly Failure[] {
+    return this.#orphans.failures
+  }
+
   /** How the files of the servers differ, if they have for at least `ms`. */
   conflict(ms?: number): LastingConflict | undefined {
     return this.#conflicts.lasting(ms)
@@ -112,7 +132,19 @@ export class Reconciler {
     const { kind } = this
     const isComplete = await (kind.followsLeader === true ? this.#followLeader() : this.#followAgreement())
     await unlessFull(this.#conflicts.compare())
+    await this.#findOrphans()
     return isComplete
+  }
+
+  async #findOrphans(): Promise<void> {
+    const { catalog, clock, isLeader } = this.#deps
+    const started = clock.monotonic()
+    this.#orphans = orphansOf(this.kind, catalog)
+    if (this.#orphans === noOrphans) return
+    this.loop.charge(clock.monotonic() - started)
+    if (!isLeader()) return
+    const { transactions } = await planChanges(this.#orphans.cleanups, catalog)
+    for (const changes of transactions) await catalog.execute(together(changes))
   }
 
   async #followLeader(): Promise<boolean> {
@@ -129,9 +161,14 @@ export class Reconciler {
   }
 
   async #followAgreement(): Promise<boolean> {
-    const { catalog, clock, server } = this.#deps
+    const { catalog, clock, server, filesOf } = this.#deps
     const digest = this.kind.digest()
-    this.#hasDeclared ||= digest !== ''
+    const files = filesOf(this.kind.section)
+    const published = catalog.digests.get(this.kind.section, server)?.digest
+    this.#hasDeclared ||= digest !== '' || (published !== undefined && files?.provesRemoval === true)
+    // An empty digest would let the other servers delete the objects of the files that this server has lost.
+    if (files !== undefined && !this.#hasDeclared && published !== undefined && (published !== '' || files.lacksFiles))
+      await catalog.execute(withdrawDigest(this.kind.section, server))
     const agreement = await this.#publish(digest)
     if (this.kind.digest() !== digest) return false
     const ofOthers = catalog.digests.all().filter(record => record.server !== server.toLowerCase())
@@ -178,10 +215,13 @@ export class Reconciler {
 
   /** The changes that the writer may apply now, and the history hashes of the objects that leave the files. */
   #permitted(agreement: Agreement, dissent: Dissent | undefined): Work & { readonly retiring: readonly bigint[] } {
-    const { catalog, isLeader, isComplete } = this.#deps
+    const { catalog, isLeader, isComplete, filesOf } = this.#deps
+    const { section } = this.kind
+    const files = filesOf(section)
     // A server that has never declared anything may just lack its files.
     if (agreement.isUndeclared && (!this.#hasDeclared || agreement.abstaining.length > 0)) {
       const releases = isComplete() ? this.#releases() : []
+      if (!hasObjects(catalog, section)) files?.forgetPrevious()
       return {
         stages: [releases],
         retiring: releases.map(historyHash),
@@ -192,15 +232,18 @@ export class Reconciler {
     const stages = (agreement.isNewest ? this.kind.difference() : []).map(stage => permittedChanges(agreement, stage))
     if (agreement.isUndeclared && stages.every(stage => stage.length === 0)) this.#hasDeclared = false
     const retiring = stages.flat().flatMap(change => (change.op === 'delete' ? historyHash(change) : []))
+    const isAgreed = agreement.isNewest && agreement.conflicting.length + agreement.abstaining.length === 0
+    if (isAgreed && retiring.length === 0) files?.forgetPrevious()
     const deadlineOf = this.quiet.deadlines(retiring)
     // After a requested reload, this server applies the deletions itself, because the writer would wait for its quiet
     // period. Changes that only record a location are left to the writer, whose files may have other paths.
     const replacesWriter = !agreement.isWriter && this.quiet.isReloaded && retiring.length > 0
     const guarded = (change: Change): Change | [] => {
       if (change.op === 'record' && replacesWriter) return []
-      if (change.op !== 'delete') return holdIfRetired(change, this.kind.section, catalog, dissent)
+      if (change.op !== 'delete') return holdIfRetired(change, section, catalog, dissent)
       if (!this.loop.hasPassed(deadlineOf(historyHash(change)))) return []
-      return isComplete() ? change : { ...change, command: () => ({ rejection: incompleteFiles }) }
+      if (!isComplete()) return { ...change, command: () => ({ rejection: incompleteFiles }) }
+      return files?.mayBeMissing(change.location) === true ? orphaning(change) : change
     }
     return {
       stages: stages.map(stage => stage.flatMap(guarded)),
@@ -219,7 +262,7 @@ export class Reconciler {
         kind,
         name,
         location: '',
-        command: setOrigin(kind, name, undefined),
+        command: orphanObject(kind, name),
       })),
     )
     this.#undeclaredSince = changes.length === 0 ? undefined : (this.#undeclaredSince ?? clock.monotonic())
@@ -282,8 +325,11 @@ export class Reconciler {
   }
 }
 
-const typesOf = (section: DeclaredSection): readonly DeclaredType[] =>
-  (Object.keys(sectionOfType) as DeclaredType[]).filter(type => sectionOfType[type] === section)
+/** Turns a deletion into the end of the declaration alone. */
+const orphaning = (change: Change): Change => ({
+  ...change,
+  command: orphanObject(change.kind as DeclaredType, change.id ?? change.name),
+})
 
 function hasObjects({ origins, aclOrigins }: CatalogReads, section: DeclaredSection): boolean {
   if (section === 'acl.declared') return aclOrigins.all().length > 0

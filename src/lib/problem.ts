@@ -61,6 +61,7 @@ export const problemSeverities = {
   'declared-rejected': 'error',
   'declared-unreadable': 'error',
   'declared-unchecked': 'error',
+  'declared-orphaned': 'warning',
   'declared-unusable': 'error',
   'declared-failover': 'warning',
   'declared-host-name': 'warning',

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { initializeAcls } from '../../src/acl/store/index.js'
 import { Catalog, memberAlive, memberLeft, membersFailed } from '../../src/catalog/index.js'
-import { agentFlags, ConfigSource, type Settings, type Trigger } from '../../src/config/index.js'
+import { agentFlags, ConfigSource, type LastGoodStore, type Settings, type Trigger } from '../../src/config/index.js'
 import { Declarations } from '../../src/declared/index.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
@@ -36,6 +36,12 @@ export class TestServer {
   readonly log = new RecordingLog()
   readonly id: string
   readonly lastGood = new Map<string, string>()
+  /** The record of the declaring files in its data directory, by section. */
+  readonly declaringFiles = new Map<string, string | undefined>()
+  /** The files that the data directory has last valid versions of, for a section without such a record. */
+  previousFiles: readonly string[] = []
+  /** Its `-config-dir` flags. */
+  configDirs = ['conf']
   #source: ConfigSource | undefined
   #declarations: Declarations | undefined
 
@@ -71,14 +77,19 @@ export class TestServer {
     const { catalog, clock, references, recursors } = this.datacenter
     await this.join()
     this.#source = new ConfigSource({
-      paths: [path.join(this.directory, 'conf')],
+      paths: this.configDirs.map(name => path.join(this.directory, name)),
       flags: parseFlags(agentFlags, [`-auto-reload-config=${isWatched}`, ...recursors.map(one => `-recursor=${one}`)]),
       hostname: this.name,
       lastGood: { all: () => [...this.lastGood].map(([file, text]) => ({ path: file, text })), set: () => undefined },
     })
     this.#source.start()
+    const store: LastGoodStore = {
+      all: () => [...this.declaringFiles].map(([section, text = '']) => ({ path: section, text })),
+      set: (section, text) => this.declaringFiles.set(section, text),
+    }
+    const records = { store, previousFiles: this.previousFiles.map(name => path.join(this.directory, name)) }
     this.#declarations = new Declarations(
-      { catalog, clock, references, server: this.id, log: this.log },
+      { catalog, clock, records, references, server: this.id, log: this.log },
       this.#load(false),
     )
   }

@@ -216,7 +216,8 @@ t.test('keys that only one server declared become ordinary ones when it removes 
   s2.declarations.setLeader(true)
   s1.write({ 'conf/kv.json': undefined })
   await dc.run(11_000)
-  t.strictSame([dc.keys, await isWritable(dc, 'a'), s1.problems(), s2.problems()], [{ a: '1' }, true, [], []])
+  t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, true])
+  for (const server of [s1, s2]) t.match(server.problems().join(), /^declared-orphaned kv: the key "a"/)
 })
 
 t.test('objects that no server declares become ordinary ones, as after a restore into another cluster', async t => {

@@ -35,6 +35,7 @@ export interface Persistence {
   readonly templateBaselines: LastGoodStore
   readonly revisions: LastGoodStore
   readonly suspects: LastGoodStore
+  readonly declaringFiles: LastGoodStore
   restore(): Restored
   /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
   setNodeName(name: string): void
@@ -80,6 +81,7 @@ export interface Persistence {
  * states, and `config/last-good` and `config/last-good-templates` for the last valid version of definition files and of
  * the sources of templates. `config/template-baselines` has what the token of each template could read,
  * `config/revisions` the revision that runs from each config directory, and `config/suspects` which checks are suspect.
+ * `config/declaring-files` lists the files in which a server has declared keys, queries and nodes.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
@@ -89,7 +91,8 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
   const revisions = new Journal(join(dataDir, 'config', 'revisions'), clock, log)
   const suspects = new Journal(join(dataDir, 'config', 'suspects'), clock, log)
-  const files = [registered, statuses, texts, sources, baselines, revisions, suspects]
+  const declaring = new Journal(join(dataDir, 'config', 'declaring-files'), clock, log)
+  const files = [registered, statuses, texts, sources, baselines, revisions, suspects, declaring]
   importLegacyRegistrations(registered, dataDir, log)
   const stored = registered.entries()
   const found = {
@@ -105,6 +108,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     templateBaselines: journalStore(baselines),
     revisions: journalStore(revisions),
     suspects: journalStore(suspects),
+    declaringFiles: journalStore(declaring),
     restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
     setNodeName: name => (Node = name),
     moveInheritedTo: file => moveInherited(registered, Node, file),
@@ -210,6 +214,7 @@ export function noPersistence(): Persistence {
     templateBaselines: inMemoryStore(),
     revisions: inMemoryStore(),
     suspects: inMemoryStore(),
+    declaringFiles: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     setNodeName: () => undefined,
     moveInheritedTo: () => Promise.resolve(0),

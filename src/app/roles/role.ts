@@ -1,5 +1,5 @@
 import type { DenialTracker } from '../../policy/index.js'
-import type { AgentApi, WatchNode } from '../../agent/index.js'
+import type { AgentApi, Persistence, WatchNode } from '../../agent/index.js'
 import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
 import type { CheckTls } from '../../checks/index.js'
 import type { WebProxies } from '../../lib/http/proxy-variables.js'
@@ -37,6 +37,8 @@ export interface RoleDeps extends ClusterDeps {
   readonly proxies: WebProxies | undefined
   /** The config files at the start. */
   readonly load: Pick<ConfigLoad, 'declared' | 'files' | 'diagnostics' | 'settingOrigin'>
+  /** While the role opens, `lastGood` still has the files of the previous run. */
+  readonly persistence: Pick<Persistence, 'lastGood' | 'declaringFiles'>
   /** ACL denials from all interfaces. */
   readonly denials: DenialTracker
   readonly metrics: Metrics

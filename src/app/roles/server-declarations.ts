@@ -1,5 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import type { ReadinessSource, Wan } from '../../cluster/index.js'
+import { storedFiles } from '../../config/index.js'
 import { Declarations, type References } from '../../declared/index.js'
 import type { ServerPermissions } from '../acl/server-permissions.js'
 import type { RoleDeps } from './role.js'
@@ -11,9 +12,10 @@ export const referencesOf = (wan: Wan, permissions: ServerPermissions | undefine
 
 /** Starts applying what this server's files declare for the datacenter. */
 export function openDeclarations(deps: RoleDeps, catalog: Catalog, references: References): Declarations {
-  const { settings, load, nodeId: server, clock, log, problems, closers } = deps
+  const { settings, load, persistence, nodeId: server, clock, log, problems, closers } = deps
+  const records = { store: persistence.declaringFiles, previousFiles: storedFiles(persistence.lastGood.all()) }
   const declarations = new Declarations(
-    { catalog, server, clock, references, log: log.child('declared') },
+    { catalog, server, clock, records, references, log: log.child('declared') },
     { declared: load.declared, files: load.files, settings, isExplicit: false },
   )
   problems.add(caller => declarations.problems(caller))

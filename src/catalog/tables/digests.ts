@@ -21,7 +21,7 @@ export interface DigestRecord extends DigestData {
   readonly modified: Revision
 }
 
-/** A server has no digest for a section that it never used. */
+/** A server has no digest for a section that it never used, or whose files it has lost. */
 export interface DigestReads {
   get(section: DigestSection, server: string): DigestRecord | undefined
   of(section: DigestSection): readonly DigestRecord[]

@@ -1,5 +1,5 @@
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
-import type { DeclaredType } from '../../model/catalog/declared.js'
+import type { OriginType } from '../../model/catalog/declared.js'
 import type { Revision, StoreChange } from '../../store/index.js'
 import { parse, text } from '../fields.js'
 import { originKey } from '../keys.js'
@@ -21,12 +21,12 @@ export type OriginRecord = OriginData & { readonly modified: Revision }
 
 /** The ID of a key is its name, that of a query its UUID, and that of a node its name in lower case. */
 export interface OriginReads {
-  get(type: DeclaredType, id: string): OriginRecord | undefined
+  get(type: OriginType, id: string): OriginRecord | undefined
   /** Returns the position that declares an object, or undefined if none does. */
-  locationOf(type: DeclaredType, id: string): string | undefined
+  locationOf(type: OriginType, id: string): string | undefined
   checksOf(node: string): readonly string[]
   /** Yields the IDs of declared objects in byte order. Consume them before the next write. */
-  ids(type: DeclaredType, prefix?: string): Iterable<string>
+  ids(type: OriginType, prefix?: string): Iterable<string>
   /** Called with the name of each key whose origin changes. */
   readonly keyListeners: Set<(key: string) => void>
   readonly topics: { all(): Topic }
@@ -48,11 +48,11 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     this.#registry = registry
   }
 
-  get(type: DeclaredType, id: string): OriginRecord | undefined {
+  get(type: OriginType, id: string): OriginRecord | undefined {
     return this.#rows.size === 0 ? undefined : this.#rows.get(originKey(type, id))
   }
 
-  locationOf(type: DeclaredType, id: string): string | undefined {
+  locationOf(type: OriginType, id: string): string | undefined {
     const origin = this.get(type, id)
     if (origin === undefined) return undefined
     return 'location' in origin ? origin.location : (this.locationOf('prefix', origin.prefix) ?? 'kv')
@@ -63,7 +63,7 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     return (origin !== undefined && 'location' in origin ? origin.checks : undefined) ?? []
   }
 
-  *ids(type: DeclaredType, prefix = ''): Iterable<string> {
+  *ids(type: OriginType, prefix = ''): Iterable<string> {
     const { length } = originKey(type, '')
     for (const key of this.#order.below(originKey(type, prefix))) yield key.slice(length)
   }

@@ -13,6 +13,14 @@ export const sectionOfType = {
 
 export type DeclaredType = keyof typeof sectionOfType
 
+export const typesOf = (section: DeclaredSection): readonly DeclaredType[] =>
+  (Object.keys(sectionOfType) as DeclaredType[]).filter(type => sectionOfType[type] === section)
+
+/** An object that outlasts its declaration retains its last origin under another type, which guards nothing. */
+export type OriginType = DeclaredType | `orphaned-${DeclaredType}`
+
+export const orphanType = (type: DeclaredType): OriginType => `orphaned-${type}`
+
 /** The ID of an external node, by which the files recognize it even after its origin has been released. */
 export const declaredNodeId = (name: string): string => derivedUuid(`declared node ${name.toLowerCase()}`)
 

@@ -20,6 +20,7 @@ export const clusterTexts = {
       'declared-conflict': section => `The servers' files differ in ${section}`,
       'declared-rejected': origin => `A declaration in ${origin} is not applied`,
       'declared-unreadable': origin => `The files for a declaration in ${origin} cannot be read`,
+      'declared-orphaned': section => `An object of ${section} is in force although no file declares it`,
       'declared-unusable': origin => `A query in ${origin} fails`,
       'declared-failover': origin => `A query in ${origin} cannot fail over`,
       'declared-host-name': origin => `A host name in ${origin} is not resolved`,

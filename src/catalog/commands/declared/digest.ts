@@ -17,6 +17,13 @@ export const publishDigest =
       return true as const
     })(state)
 
+/** Makes a server count as one that has never declared anything in a section. */
+export const withdrawDigest = (section: DeclaredSection, id: string): CatalogCommand<true> =>
+  drafted(draft => {
+    if (draft.state.digests.get(section, id) !== undefined) draft.delete(digestKey(section, id))
+    return true as const
+  })
+
 /** Makes a command conflict with any digest of a section that is published before it commits. */
 export const unlessDigestsChange =
   <Result>(section: DeclaredSection, command: CatalogCommand<Result>): CatalogCommand<Result> =>

@@ -1,4 +1,5 @@
 import { MusterError } from '../../../lib/errors.js'
+import { orphanType } from '../../../model/catalog/declared.js'
 import type { CatalogCommand } from '../../api.js'
 import { kvKey, lockKey } from '../../keys.js'
 import { encodeKv } from '../../kv/kv-codec.js'
@@ -19,7 +20,8 @@ export const putDeclaredKey = (data: KvData, origin: OriginData): CatalogCommand
     const existing = draft.state.kv.get(data.key)
     assertKeyNotMirrored(draft.state, data.key)
     requireUnlocked(draft, data.key)
-    const stored = draft.state.origins.get('key', data.key)
+    // An orphan was created by a declaration, so it is not adopted when that declaration returns.
+    const stored = draft.state.origins.get('key', data.key) ?? draft.state.origins.get(orphanType('key'), data.key)
     const isUnchanged = existing !== undefined && Buffer.compare(existing.value, data.value) === 0
     const isAdopted = isUnchanged && (stored === undefined || stored.adopted === true)
     putOrigin(draft, 'key', data.key, isAdopted ? { ...origin, adopted: true } : origin)

@@ -1,7 +1,7 @@
 import { sameData } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
-import { declaredNodeId, sectionOfType, type DeclaredType } from '../../../model/catalog/declared.js'
+import { declaredNodeId, sectionOfType, type DeclaredType, type OriginType } from '../../../model/catalog/declared.js'
 import type { CatalogCommand } from '../../api.js'
 import { bytes } from '../../fields.js'
 import { originKey, prefixRange } from '../../keys.js'
@@ -53,7 +53,7 @@ export function assertNodeNotDeclared(draft: KeyDraft, name: string): void {
 /** Whether the stored origin of an object is `origin`, adopted or not. Undefined stands for none. */
 export function hasOrigin(
   { origins }: Pick<DraftReads, 'origins'>,
-  type: DeclaredType,
+  type: OriginType,
   id: string,
   origin: OriginData | undefined,
 ): boolean {
@@ -65,7 +65,7 @@ export function hasOrigin(
 }
 
 /** Records that config files own an object, or with undefined that they no longer do. */
-export function putOrigin(draft: KeyDraft, type: DeclaredType, id: string, origin: OriginData | undefined): void {
+export function putOrigin(draft: KeyDraft, type: OriginType, id: string, origin: OriginData | undefined): void {
   const key = originKey(type, id)
   const stored = draft.state.origins.get(type, id)
   draft.requireUnchanged(key, stored?.modified)
@@ -76,7 +76,7 @@ export function putOrigin(draft: KeyDraft, type: DeclaredType, id: string, origi
 
 /** Changes the origin of an object, and not the object. */
 export const setOrigin =
-  (type: DeclaredType, id: string, origin: OriginData | undefined): CatalogCommand<boolean> =>
+  (type: OriginType, id: string, origin: OriginData | undefined): CatalogCommand<boolean> =>
   state => {
     const draft = new KeyDraft(state)
     putOrigin(draft, type, id, origin)
