@@ -1,6 +1,13 @@
 export * from './api.js'
 export { Agent } from './agent.js'
-export { localInstances, localNode, statusReport, withLocalChecks } from './local-instances.js'
+export {
+  isAheadOfCatalog,
+  localInstances,
+  localNode,
+  ownHealth,
+  statusReport,
+  withLocalChecks,
+} from './local-instances.js'
 export * from './entry-permissions.js'
 export { exportServices } from './export-services.js'
 export { maintenanceCheckId } from './checks/maintenance.js'

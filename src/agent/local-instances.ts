@@ -1,4 +1,4 @@
-import type { Check, Instance, Node } from '../catalog/index.js'
+import type { Check, Instance, Node, OwnHealth } from '../catalog/index.js'
 import { sameName } from '../lib/text/same-name.js'
 import { maxReportedEntries, type ReportedCheck, type StatusReport } from '../model/catalog/status-report.js'
 import type { AgentApi } from './api.js'
@@ -39,6 +39,23 @@ export function withLocalChecks(agent: LocalAgent, instances: readonly Instance[
   })
 }
 
+/** A sync that works takes less time than this, in milliseconds. */
+const maxSyncMs = 500
+
+/** Whether the agent has local changes that it cannot sync. */
+export const isAheadOfCatalog = ({ syncLagMs }: { readonly syncLagMs: number }): boolean => syncLagMs >= maxSyncMs
+
+/** Returns undefined while the agent is starting or leaving. */
+export function ownHealth(agent: LocalAgent): OwnHealth | undefined {
+  if (localNode(agent) === undefined) return undefined
+  return {
+    node: agent.settings.nodeName,
+    nodeId: agent.nodeId,
+    tagsOf: id => agent.services().get(id)?.definition.tags,
+    checksOf: id => checksOf(agent, id),
+  }
+}
+
 /** Returns undefined while the agent is starting or leaving. */
 export function statusReport(agent: LocalAgent): StatusReport | undefined {
   if (localNode(agent) === undefined) return undefined
@@ -51,8 +68,13 @@ export function statusReport(agent: LocalAgent): StatusReport | undefined {
   return { checks, ...(isComplete && { services: [...agent.services().keys()] }) }
 }
 
-const localChecks = (agent: LocalAgent, serviceId: string): readonly Check[] =>
-  [...agent.health.checksOfService(''), ...agent.health.checksOfService(serviceId)].map(check => ({
+const localChecks = (agent: LocalAgent, serviceId: string): readonly Check[] => [
+  ...checksOf(agent, ''),
+  ...checksOf(agent, serviceId),
+]
+
+const checksOf = (agent: LocalAgent, serviceId: string): readonly Check[] =>
+  agent.health.checksOfService(serviceId).map(check => ({
     ...checkData(agent.settings.nodeName, check),
     ...unsynced,
     serviceName: '',

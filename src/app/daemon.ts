@@ -27,6 +27,7 @@ import { persistRole } from './startup/role-file.js'
 import { isSingleServer } from '../config/index.js'
 import { openDns } from './open-dns.js'
 import { openHttp } from './open-http.js'
+import { serveOwnHealth } from './serve-own-health.js'
 import { openMetrics } from './open-metrics.js'
 import { openDenials } from './acl/acl-denials.js'
 import { ClientListeners } from './client-listeners.js'
@@ -339,6 +340,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     gate.close()
   })
   gate.start()
+  serveOwnHealth(deps, { agent, role, dns, http })
   watchKeyUse(deps, { agent, membership, catalog })
   await startAgent(agent, role, log.child('agent'))
 

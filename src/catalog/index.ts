@@ -53,6 +53,7 @@ export { deleteDeclaredKey, putDeclaredKey, putInitialKey, releaseDeclaredKey } 
 export { deleteDeclaredNode, putDeclaredNode } from './commands/declared/node.js'
 export { hasOrigin, isDeclaredNode, setOrigin } from './commands/declared/origin.js'
 export { sameContent } from './commands/kv/kv-write.js'
+export type { OwnHealth } from './own-health.js'
 export type { OriginData } from './tables/origins.js'
 export { assertQueryId, resolveQuery } from './queries/lookup.js'
 export { limited, runQuery, selectForQuery, type QueryRun, type RemoteDatacenters } from './queries/execute.js'

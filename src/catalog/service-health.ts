@@ -1,15 +1,39 @@
+import {
+  correctedChecks,
+  correctedInstances,
+  correctionsOf,
+  signatureOf,
+  type Corrections,
+  type OwnHealth,
+} from './own-health.js'
 import type { Tables } from './tables.js'
 import type { Topic, Topics, TouchedTopics } from './topics.js'
-import type { Instance, Service } from './types.js'
+import type { Check, Instance, Service } from './types.js'
 
 export interface HealthReads {
   /** Returns all instances of a service, sorted by node name, then service ID (byte order). */
   instances(service: string): readonly Instance[]
+  /** Returns stored checks with the statuses that {@link instances} reports. */
+  corrected(checks: readonly Check[]): readonly Check[]
+  /** Returns the checks that have a status after that correction, or all checks for `any`. */
+  inState(state: string): readonly Check[]
+  /**
+   * Makes these reads report an agent's local state where the stored state differs, or with undefined ends that. Call
+   * it regularly while the agent cannot sync. Returns whether the reads have changed: no index advances, so the caller
+   * must then clear the caches of responses, before the woken waiters run.
+   */
+  correct(own: OwnHealth | undefined): boolean
   readonly topics: {
     /** Covers a service's instances, their checks, and their nodes (address, meta, node checks). */
     instances(service: string): Topic
   }
 }
+
+/**
+ * A blocking query that arrives after a correction has the current index, and cannot know that it has missed one. The
+ * waiters are therefore woken again at every nth call of `correct`.
+ */
+const callsPerWake = 10
 
 export class ServiceHealth implements HealthReads {
   readonly #tables: Pick<Tables, 'nodes' | 'services' | 'checks'>
@@ -17,14 +41,62 @@ export class ServiceHealth implements HealthReads {
   readonly #instances = new Map<string, readonly Instance[]>()
   /** Joined instances by service row, so that one change does not rejoin the other instances. */
   readonly #joined = new WeakMap<object, Instance>()
+  readonly #registry: Topics
+  #corrections: Corrections | undefined
+  #signature = ''
+  /** The topics that any correction has concerned since the agent last synced. */
+  readonly #correctedTopics = new Set<Topic>()
+  #calls = 0
   readonly topics: HealthReads['topics']
 
   constructor(registry: Topics, tables: Pick<Tables, 'nodes' | 'services' | 'checks'>) {
     this.#tables = tables
+    this.#registry = registry
     this.topics = { instances: service => registry.of(tables.services.byNameTopics, service.toLowerCase()) }
   }
 
   instances(service: string): readonly Instance[] {
+    const stored = this.#storedInstances(service)
+    return this.#corrections === undefined ? stored : correctedInstances(this.#corrections, stored)
+  }
+
+  corrected(checks: readonly Check[]): readonly Check[] {
+    return this.#corrections === undefined ? checks : correctedChecks(this.#corrections, checks)
+  }
+
+  inState(state: string): readonly Check[] {
+    const { checks } = this.#tables
+    if (this.#corrections === undefined) return checks.inState(state)
+    return this.corrected(checks.inState('any')).filter(({ status }) => state === 'any' || status === state)
+  }
+
+  correct(own: OwnHealth | undefined): boolean {
+    const corrections = own && correctionsOf(own, this.#tables)
+    const signature = corrections === undefined ? '' : signatureOf(corrections)
+    const hasChanged = signature !== this.#signature
+    this.#corrections = corrections
+    this.#signature = signature
+    if (corrections !== undefined) for (const topic of this.#topicsOf(corrections)) this.#correctedTopics.add(topic)
+    if (hasChanged || ++this.#calls % callsPerWake === 0 || own === undefined)
+      for (const topic of this.#correctedTopics) this.#registry.wake(topic)
+    if (own === undefined) this.#correctedTopics.clear()
+    return hasChanged
+  }
+
+  #topicsOf({ node, checks: owners, tags, removedServices }: Corrections): readonly Topic[] {
+    const { nodes, services, checks } = this.#tables
+    const isCorrected = (id: string): boolean => owners.has(id) || tags.has(id) || removedServices.has(id)
+    const ofServices = services.ofNode(node).filter(({ id }) => owners.has('') || isCorrected(id))
+    const ofChecks = checks.ofNode(node).filter(({ serviceId }) => owners.has(serviceId))
+    return [
+      nodes.topics.one(node),
+      ...ofServices.map(({ name }) => this.topics.instances(name)),
+      ...ofChecks.map(({ serviceName }) => checks.topics.ofService(serviceName)),
+      ...['any', 'passing', 'warning', 'critical'].map(state => checks.topics.inState(state)),
+    ]
+  }
+
+  #storedInstances(service: string): readonly Instance[] {
     const name = service.toLowerCase()
     const cached = this.#instances.get(name)
     if (cached !== undefined) return cached

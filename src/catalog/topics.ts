@@ -286,6 +286,11 @@ export class Topics {
     })
   }
 
+  /** Ends the waits on a topic as if it had changed, without a new index. */
+  wake(topic: Topic): void {
+    if (topic instanceof TopicCell) for (const waiter of [...(topic.waiters ?? [])]) waiter.settle(true)
+  }
+
   /** Resolves all current and future waits to false. */
   close(): void {
     this.#closed = true

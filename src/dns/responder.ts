@@ -81,6 +81,10 @@ export class Responder {
   update(settings: Settings): void {
     this.#profile = profileOf(settings)
     this.#deps.recursors.update(settings)
+    this.clearCache()
+  }
+
+  clearCache(): void {
     this.#epoch++
     this.#caches.udp.clear()
     this.#caches.tcp.clear()

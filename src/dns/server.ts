@@ -65,6 +65,8 @@ export interface DnsServer {
   readonly totalQueries: number
   /** Applies new settings immediately, except for the addresses and port. */
   update(settings: Settings): void
+  /** Forgets the cached answers, after a change that advances no index. */
+  clearCache(): void
   /** Answers a query from within this process; undefined if it gets no response. */
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
   /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
@@ -174,6 +176,10 @@ class Listeners implements DnsServer {
 
   update(settings: Settings): void {
     this.#responder.update(settings)
+  }
+
+  clearCache(): void {
+    this.#responder.clearCache()
   }
 
   async close(): Promise<void> {

@@ -12,7 +12,7 @@ import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
 import type { DeclaredTemplate, LastGoodStore } from '../../config/index.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
-import { withToken } from './local-api.js'
+import { withOwnHealth, withToken } from './local-api.js'
 
 /** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
 const syncWaitMs = { limit: 5000, poll: 25 }
@@ -153,7 +153,7 @@ export class DeclaredTemplates {
     const { agent, api, clusterChange, clock } = this.#deps
     const current = (): Readiness => (listsInstances(path) ? agent.settled() : agent.readiness())
     if (!current().ready) await (this.#syncWait ??= this.#waitForSync())
-    const response = current().ready ? await api().get(path, signal, callerName) : undefined
+    const response = current().ready ? await api().get(withOwnHealth(path, agent), signal, callerName) : undefined
     if (clusterChange !== undefined && clusterChange.remainingMs > 0) {
       await pause(clock, clusterChange.remainingMs, signal)
       signal.throwIfAborted()

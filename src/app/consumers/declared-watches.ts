@@ -6,6 +6,7 @@ import { errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { watchGroup, type ObservedCheck } from '../../model/observed-check.js'
+import { withOwnHealth } from './local-api.js'
 
 interface DeclaredWatchesDeps {
   readonly agent: Agent
@@ -24,7 +25,8 @@ export class DeclaredWatches {
   #isRunning = false
 
   constructor(deps: DeclaredWatchesDeps) {
-    const { agent, source, clock, log } = deps
+    const { agent, clock, log } = deps
+    const source: WatchSource = { get: (path, signal) => deps.source.get(withOwnHealth(path, agent), signal) }
     this.#deps = deps
     this.#watches = new Watches({ source, clock, log, secrets: agent.expansion.secrets })
   }

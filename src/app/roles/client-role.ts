@@ -71,6 +71,7 @@ export async function clientRole(deps: RoleDeps, { persistence, restart }: Clone
   const { owner, decisions } = openNodeRequests(deps, { membership, probeKey, decide: decideRemotely(pool) })
   return {
     catalog,
+    viewedCatalogs: () => views.catalogs(),
     membership,
     readiness: membership,
     reportDeployment: started => {

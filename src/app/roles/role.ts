@@ -58,6 +58,8 @@ export interface ServerChangeLog extends ChangeLogs {
 export interface AgentRole {
   /** On a client agent, it has only the entries of the names that DNS clients have recently queried. */
   readonly catalog: Catalog
+  /** On a client agent, the parts of the catalog from which it serves HTTP reads. */
+  readonly viewedCatalogs?: () => readonly Pick<Catalog, 'health'>[]
   readonly membership: Membership
   readonly syncTarget: SyncTarget
   /** How alias checks follow other nodes. Absent on a server, whose catalog is complete. */

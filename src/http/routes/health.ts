@@ -111,7 +111,7 @@ function nodeChecks(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, 'Missing node name')
   return checks(deps, request, { topic: catalog.nodes.topics.one(name) }, () => {
     const found = catalog.nodes.find(name)
-    return found === undefined ? [] : catalog.checks.ofNode(found.node)
+    return found === undefined ? [] : catalog.health.corrected(catalog.checks.ofNode(found.node))
   })
 }
 
@@ -122,7 +122,7 @@ function serviceChecks(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse
   const topic: Topic = request.query.has('node-meta')
     ? catalog.health.topics.instances(name)
     : catalog.checks.topics.ofService(name)
-  return checks(deps, request, { topic }, () => catalog.checks.ofService(name))
+  return checks(deps, request, { topic }, () => catalog.health.corrected(catalog.checks.ofService(name)))
 }
 
 function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
@@ -131,7 +131,7 @@ function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const watched = request.query.has('node-meta')
     ? ({ topic: catalog.topics.all(), coarse: true } as const)
     : { topic: catalog.checks.topics.inState(state) }
-  return checks(deps, request, watched, () => catalog.checks.inState(state))
+  return checks(deps, request, watched, () => catalog.health.inState(state))
 }
 
 function checks(

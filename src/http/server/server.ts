@@ -211,6 +211,10 @@ class AgentHttpServer implements HttpServer {
 
   update(settings: Settings): void {
     this.#prepared = prepare(settings, this.#deps.log)
+    this.clearCache()
+  }
+
+  clearCache(): void {
     this.#cache.clear()
   }
 

@@ -93,6 +93,8 @@ export interface HttpServer {
   readonly addresses: readonly BoundAddress[]
   /** Applies the reloadable settings: `http_config`, limits and query times. Addresses and ports require a restart. */
   update(settings: Settings): void
+  /** Forgets the cached responses, after a change that advances no index. */
+  clearCache(): void
   /**
    * Handles a request that another agent forwarded to a cluster port. Rejects endpoints that are never forwarded with
    * 403 before reading the body. Enforces `block_endpoints`, and `allow_write_http_from` against the agent's address.

@@ -67,7 +67,7 @@ function entriesOf(
     case 'instances':
       return ofInstances(catalog.health.instances(name))
     case 'checks':
-      return { ...noEntries, checks: catalog.checks.ofService(name) }
+      return { ...noEntries, checks: catalog.health.corrected(catalog.checks.ofService(name)) }
     case 'nodes':
       return { ...noEntries, nodes: catalog.nodes.all() }
     case 'node': {
@@ -81,7 +81,7 @@ function entriesOf(
       return {
         nodes: [node],
         services: catalog.services.ofNode(node.node),
-        checks: catalog.checks.ofNode(node.node),
+        checks: catalog.health.corrected(catalog.checks.ofNode(node.node)),
       }
     }
     case 'address': {

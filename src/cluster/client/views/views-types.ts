@@ -67,6 +67,8 @@ export interface Views {
    * @param token any token with that fingerprint
    */
   exact(kind: ExactKind, name: string, fingerprint: string, token: string, isBlocking?: boolean): ExactView | undefined
+  /** The catalogs of the cached exact views. */
+  catalogs(): readonly ViewedCatalog[]
   /**
    * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
    * none, and Infinity if they have never been current.

@@ -94,6 +94,10 @@ class ViewCache implements Views {
     return view.source === 'server' || this.#servesRestored || servers.isDown || this.#wait(view, restoredWaitMs)
   }
 
+  catalogs(): readonly ViewedCatalog[] {
+    return Array.from(this.#exact.values(), ({ catalog }) => catalog)
+  }
+
   /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
   exact(kind: ExactKind, name: string, fingerprint: string, token: string, isBlocking = false): ExactView | undefined {
     const { clock } = this.#options

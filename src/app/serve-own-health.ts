@@ -1,0 +1,38 @@
+import { isAheadOfCatalog, ownHealth, type Agent } from '../agent/index.js'
+import type { DnsServer } from '../dns/index.js'
+import type { HttpServer } from '../http/index.js'
+import { pause } from '../lib/async/pause.js'
+import { untilClosed } from '../lib/async/until-closed.js'
+import type { AgentRole, RoleDeps } from './roles/role.js'
+
+interface Components {
+  readonly agent: Agent
+  readonly role: Pick<AgentRole, 'catalog' | 'viewedCatalogs'>
+  readonly dns: Pick<DnsServer, 'clearCache'>
+  readonly http: Pick<HttpServer, 'clearCache'>
+}
+
+const pollIntervalMs = 500
+
+/** While the agent's changes do not reach the catalog, lets its readers see the local state of its instances. */
+export function serveOwnHealth(
+  { clock, closers }: Pick<RoleDeps, 'clock' | 'closers'>,
+  { agent, role, dns, http }: Components,
+): void {
+  const task = untilClosed(async closed => {
+    let wasBehind = false
+    while (!closed.aborted) {
+      const own = isAheadOfCatalog(agent) ? ownHealth(agent) : undefined
+      if (own !== undefined || wasBehind) {
+        const catalogs = [role.catalog, ...(role.viewedCatalogs?.() ?? [])]
+        const changes = catalogs.map(({ health }) => health.correct(own))
+        if (changes.includes(true)) for (const server of [dns, http]) server.clearCache()
+      }
+      wasBehind = own !== undefined
+      await pause(clock, pollIntervalMs, closed)
+    }
+  })
+  closers.add('own health', () => {
+    task.close()
+  })
+}
