@@ -28,7 +28,6 @@ import type { ChangedChecks } from './checks/check-changes.js'
 import { observeChecks, rerunChecks } from './checks/observed-checks.js'
 import { failingAdvisoryChecks, retainedChecks } from './checks/reported-checks.js'
 import { readinessIn, type Phase } from './phase.js'
-import type { ReapedService } from './registrations.js'
 import { assertScriptAllowed } from './sources/api/scripts.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { ReloadScope } from './sources/files/reload.js'
@@ -150,9 +149,6 @@ export class Agent implements AgentApi {
   }
   overrides(): readonly Override[] {
     return this.#components.overrides.all
-  }
-  reapedServices(): readonly ReapedService[] {
-    return this.#components.registrations.reaped()
   }
   sources(): readonly SourceStatus[] {
     return this.#components.sources.flatMap(source => source.status() ?? [])

@@ -98,17 +98,11 @@ function withNeededTokens(
   }
 }
 
-function takeoverWarnings({ id, name, token, checks }: ServiceDefinition, tokens: FallbackTokens): readonly string[] {
-  const warnings: string[] = []
-  if (token === '' && tokens.configFileToken !== tokens.defaultToken)
-    warnings.push(
-      `service "${id}" was registered without a token; in a file it uses acl.tokens.config_file_service_registration, which needs service:write on "${name}"`,
-    )
-  if (checks.some(check => check.deregisterCriticalServiceAfter !== undefined))
-    warnings.push(
-      `service "${id}" has deregister_critical_service_after; remove that key from the file, or after a long failure the service stays out of DNS until a reload`,
-    )
-  return warnings
+function takeoverWarnings({ id, name, token }: ServiceDefinition, tokens: FallbackTokens): readonly string[] {
+  if (token !== '' || tokens.configFileToken === tokens.defaultToken) return []
+  return [
+    `service "${id}" was registered without a token; in a file it uses acl.tokens.config_file_service_registration, which needs service:write on "${name}"`,
+  ]
 }
 
 const otherCheckWarnings = (agent: ExportSource): readonly string[] =>

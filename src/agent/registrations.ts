@@ -6,11 +6,11 @@ import { isFromClientLibrary } from '../model/catalog/client-library.js'
 import type { DeregisterOptions, LocalCheck, LocalReads, ServiceRegistration } from './api.js'
 import { checksWithWarning, maintenanceCheckId, maintenanceReason } from './checks/maintenance.js'
 import type { Persistence } from './persistence/persistence.js'
-import { substituteId, type RemovedService } from './reconcile/api-records.js'
+import { substituteId } from './reconcile/api-records.js'
 import type { Reconciler } from './reconcile/reconciler.js'
 import { awaitSave } from './reconcile/record-store.js'
 import { fileKind } from './sources/files/kind.js'
-import { originText, type EntryOrigin } from './sources/source.js'
+import { originText } from './sources/source.js'
 
 export interface RegistrationsDependencies {
   readonly local: LocalReads
@@ -22,16 +22,6 @@ export interface RegistrationsDependencies {
   readonly log: Logger
 }
 
-/** A declared service that `deregister_critical_service_after` has removed. */
-export interface ReapedService {
-  readonly id: string
-  readonly name: string
-  readonly origin: EntryOrigin
-  readonly checkId: string
-  /** Unix milliseconds. */
-  readonly since: number
-}
-
 /**
  * Turns the requests of clients into records, and has the reconciler apply them. Each method changes the local state
  * before it returns, and resolves when the records are on disk.
@@ -41,12 +31,6 @@ export class Registrations {
 
   constructor(deps: RegistrationsDependencies) {
     this.#deps = deps
-  }
-
-  reaped(): readonly ReapedService[] {
-    return [...this.#deps.reconciler.records.removedServices].flatMap(([id, { overrides, reaped }]) =>
-      reaped === undefined ? [] : { id, name: overrides.definition.name, origin: overrides.origin, ...reaped },
-    )
   }
 
   async registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
@@ -93,10 +77,7 @@ export class Registrations {
   }
 
   /** Removes a service of any source with its checks. Resolves to false if it did not exist. */
-  async removeService(
-    id: string,
-    { reaped, retainsMaintenance = false }: DeregisterOptions & Pick<RemovedService, 'reaped'> = {},
-  ): Promise<boolean> {
+  async removeService(id: string, { retainsMaintenance = false }: DeregisterOptions = {}): Promise<boolean> {
     const { local, reconciler } = this.#deps
     const { records, declared } = reconciler
     const existed = local.services().has(id)
@@ -104,35 +85,28 @@ export class Registrations {
     records.deleteService(id)
     if (existed) {
       const overrides = declared.service(id)
-      if (overrides !== undefined) records.removedServices.set(id, { overrides, reaped })
+      if (overrides !== undefined) records.removedServices.set(id, overrides)
       records.retagged.delete(id)
       for (const { definition } of declared.checksOf(id)) records.removedChecks.delete(definition.id)
-      // The service will return, and nobody has asked to end its maintenance mode.
-      const retainsMarker = retainsMaintenance || (overrides !== undefined && reaped !== undefined)
       for (const check of records.checksOf(id))
-        if (check.marker === undefined || !retainsMarker) records.deleteCheck(check.id)
+        if (check.marker === undefined || !retainsMaintenance) records.deleteCheck(check.id)
     }
     await this.#reconcile()
     return existed
   }
 
-  /** Removes a service whose check has been critical for `deregister_critical_service_after`. */
+  /**
+   * Removes a service whose check has been critical for `deregister_critical_service_after`. A declared service stays,
+   * because no client would register it again. Its check keeps it out of DNS until it recovers.
+   */
   reap(service: string, check: string): void {
-    const { local, reconciler, clock, log } = this.#deps
+    const { local, reconciler, log } = this.#deps
     const definition = local.services().get(service)?.definition
-    if (definition === undefined) return
-    const origin = reconciler.declared.service(service)?.origin
-    log.warn('deregistered a service that was critical for too long', {
-      service,
-      check,
-      ...(origin && { returns: `with the next reload, it is declared at ${originText(origin)}` }),
+    if (definition === undefined || reconciler.declared.service(service) !== undefined) return
+    log.warn('deregistered a service that was critical for too long', { service, check })
+    this.removeService(service, { retainsMaintenance: isFromClientLibrary(definition) }).catch((error: unknown) => {
+      log.error('failed to remove a deregistered service from disk', { service, error: errorMessage(error) })
     })
-    const reaped = { checkId: check, since: clock.now() }
-    this.removeService(service, { reaped, retainsMaintenance: isFromClientLibrary(definition) }).catch(
-      (error: unknown) => {
-        log.error('failed to remove a deregistered service from disk', { service, error: errorMessage(error) })
-      },
-    )
   }
 
   /** Removes a check of any source, or a maintenance marker. Resolves to false if it did not exist. */

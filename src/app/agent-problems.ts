@@ -19,7 +19,7 @@ import { dnsProblems } from './problems/dns-problems.js'
 import { lostRegistrationProblems } from './problems/journal-problems.js'
 import { moveProblems, unusedCatalogProblems } from './roles/move-problems.js'
 import type { ProblemSource } from './problems/problem-list.js'
-import { reapedServiceProblems, sourceProblems } from './problems/source-problems.js'
+import { sourceProblems } from './problems/source-problems.js'
 import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './problems/sync-problems.js'
 import { templateProblems } from './consumers/template-problems.js'
 import { viewProblems } from './problems/view-problems.js'
@@ -63,7 +63,6 @@ export function agentProblems(deps: AgentProblemsDeps, components: AgentComponen
     diskProblems(settings.dataDir),
     templateProblems(templates),
     sourceProblems(agent),
-    reapedServiceProblems(agent),
     viewProblems(deps.views.all, role.membership, settings.datacenter, clock),
     dnsProblems(dns),
     () => http.problems(),

@@ -11,6 +11,7 @@ const fileTexts = {
   'sync-denied': 'ACLs deny the registration of %',
   'sync-behind': 'its changes do not reach the catalog',
   'check-retained': '% is retained, although nothing declares it under that ID',
+  // Needed for a rolling upgrade from 0.8.0, whose agents report this code with the kind `critical-service`.
   'service-deregistered': '% was deregistered because it was critical for too long',
   'template-failed': 'the template for % fails',
   'template-waiting': 'the template for % waits for a key',
@@ -125,7 +126,10 @@ export const earlierToken = 'earlier-token'
  * blame.
  */
 export const mayBeEarlierFailure = (kind: string | undefined): boolean =>
-  kind === 'critical-service' || kind === 'other-datacenter' || kind === earlierToken
+  kind === 'other-datacenter'
+  || kind === earlierToken
+  // Needed for a rolling upgrade from 0.8.0, as is the code `service-deregistered`.
+  || kind === 'critical-service'
 
 export function problemText(code: string, subject: string, kind = ''): string {
   const ofFile = wholeFileTexts.get(kind)

@@ -19,7 +19,6 @@ export const problemSeverities = {
   'advisory-failing': 'warning',
   'registrations-unsaved': 'error',
   'registrations-lost': 'warning',
-  'service-deregistered': 'error',
   'disk-nearly-full': 'warning',
   'disk-full': 'error',
   'write-failed': 'error',

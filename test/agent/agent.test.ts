@@ -1,9 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { reapedServiceProblems } from '../../src/app/problems/source-problems.js'
 import { pushNode } from '../../src/catalog/index.js'
-import { callerAllowed } from '../support/caller.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { check, service } from './definitions.js'
@@ -260,7 +258,7 @@ t.test('an alias check finds its target node by name, and not as a prefix of a n
   await until('the alias finds the node db1', () => agent.checks().get('remote')?.status === 'passing')
 })
 
-t.test('a service that is critical for too long is deregistered, and a reload restores it from its file', async t => {
+t.test('a service that is critical for too long is deregistered, unless a file declares it', async t => {
   const at = agentDirs(t, { 'web.json': { service: { name: 'web', checks: [{ id: 'web-ttl', ttl: '1h' }] } } })
   let reap: (serviceId: string, checkId: string) => void = () => undefined
   const { agent, catalog, log } = await startNode(t, at, {
@@ -270,25 +268,17 @@ t.test('a service that is critical for too long is deregistered, and a reload re
       }
     },
   })
+  await agent.registerService(api(service('app', { checks: [check('app-ttl', { serviceId: 'app' })] })))
   reap('web', 'web-ttl')
-  await until('the service is gone', () => catalog.services.get('n1', 'web') === undefined)
-  t.strictSame([...agent.services().keys(), ...agent.checks().keys()], [])
-  t.match(
-    log.lines.find(line => line.level === 'warn'),
-    { message: 'deregistered a service that was critical for too long', fields: { service: 'web', check: 'web-ttl' } },
+  reap('app', 'app-ttl')
+  await until('the registered service is gone', () => catalog.services.get('n1', 'app') === undefined)
+  t.strictSame([...agent.services().keys(), ...agent.checks().keys()], ['web', 'web-ttl'])
+  t.strictSame(
+    log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields),
+    [{ service: 'app', check: 'app-ttl' }],
   )
-  reap('web', 'web-ttl')
-  const problems = reapedServiceProblems(agent)
-  t.match(problems(callerAllowed('service:read:web')), [{ code: 'service-deregistered', cause: /web\.json:1/ }])
-  t.strictSame(problems(callerAllowed()), [])
-  await agent.reload('signal')
-  t.ok(catalog.services.get('n1', 'web'))
-  t.strictSame(agent.reapedServices(), [])
-
-  reap('web', 'web-ttl')
-  at.write('web.json', undefined)
-  await agent.reload('signal')
-  t.strictSame(agent.reapedServices(), [], 'a service that is no longer declared is not missing')
+  await agent.reportTtl('web-ttl', 'passing', '')
+  t.equal(catalog.checks.get('n1', 'web-ttl')?.status, 'passing', 'the declared service returns by itself')
 })
 
 t.test('an agent that leaves removes its node from the catalog, and continues to run if the leave fails', async t => {

@@ -56,12 +56,3 @@ t.test('a registration removes other checks only on request, and never ends main
     t.strictSame(checksOf('s'), ['_service_maintenance:s critical', ...expected])
   }
 })
-
-t.test('a declared service that was critical for too long returns in maintenance mode', async t => {
-  const { registrations, reconciler, local, checksOf } = startReconciler([service('web')])
-  await registrations.setMaintenance('web', true, '')
-  registrations.reap('web', 'alive')
-  t.equal(local.services().size + local.checks().size, 0)
-  reconciler.reconcile(() => true)
-  t.strictSame(checksOf('web'), ['_service_maintenance:web critical'])
-})

@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap'
+import type { ProblemCode } from '../../src/lib/problem.js'
 import { memberLeft, membersFailed, publishDigest, register, setOrigin } from '../../src/catalog/index.js'
 import { firstObstacle, statusLines } from '../../src/cli/status/lines.js'
 import { waitForStatus } from '../../src/cli/status/wait.js'
@@ -95,25 +96,30 @@ t.test('an earlier failure is ignored only on request', async t => {
   t.match(lines, /^Unverified .*\n +web-1 +check "c" was already failing$/m)
 })
 
+// Needed for a rolling upgrade from 0.8.0.
+t.test('a service that an agent of the previous release has deregistered fails a deployment', async t => {
+  const { deploy, verdict } = await deployedFleet(t)
+  const problem = { code: 'service-deregistered' as ProblemCode, kind: 'critical-service' }
+  deploy('web-1', { revisions: [runs('new')] }, [problem])
+  t.strictSame([await verdict(), await verdict({ ignoresEarlierFailures: true })], ['failing', 'ok'])
+})
+
 t.test('a problem that may be an earlier failure is only unverified', async t => {
   const { deploy, status, verdict } = await deployedFleet(t)
   const lenient = { ignoresEarlierFailures: true }
-  for (const [code, kind] of [
-    ['template-failed', 'other-datacenter'],
-    ['service-deregistered', 'critical-service'],
-  ] as const) {
-    deploy('web-1', { revisions: [runs('new')] }, [{ code, kind }])
-    t.strictSame(
-      [await verdict({ isSettled: false }), await verdict(), await verdict(lenient)],
-      ['failing', 'failing', 'ok'],
-    )
-    t.match((await status(undefined, gate)).Problems, [{ Code: code, Severity: 'error', AffectsFiles: true }])
-    t.match((await status(undefined, { ...gate, ...lenient })).Unverified, [{ Code: code, Nodes: ['web-1'] }])
-    deploy('web-1', { revisions: [runs('new')], ...own({ kind: 'template' }) }, [{ code, kind }])
-    t.equal(await verdict(lenient), 'failing template', 'the deployment is to blame')
-    deploy('web-1', { revisions: [runs('new')] }, [{ code }])
-    t.equal(await verdict(lenient), 'failing')
-  }
+  const code = 'template-failed'
+  const kind = 'other-datacenter'
+  deploy('web-1', { revisions: [runs('new')] }, [{ code, kind }])
+  t.strictSame(
+    [await verdict({ isSettled: false }), await verdict(), await verdict(lenient)],
+    ['failing', 'failing', 'ok'],
+  )
+  t.match((await status(undefined, gate)).Problems, [{ Code: code, Severity: 'error', AffectsFiles: true }])
+  t.match((await status(undefined, { ...gate, ...lenient })).Unverified, [{ Code: code, Nodes: ['web-1'] }])
+  deploy('web-1', { revisions: [runs('new')], ...own({ kind: 'template' }) }, [{ code, kind }])
+  t.equal(await verdict(lenient), 'failing template', 'the deployment is to blame')
+  deploy('web-1', { revisions: [runs('new')] }, [{ code }])
+  t.equal(await verdict(lenient), 'failing')
 })
 
 t.test('a lost tag counts while no healthy instance has it', async t => {

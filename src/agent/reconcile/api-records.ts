@@ -43,13 +43,6 @@ export function originalIdOf({ id, serviceId }: CheckRecord): string {
   return id.endsWith(suffix) ? id.slice(0, -suffix.length) : id
 }
 
-/** A declared service that a client or `deregister_critical_service_after` has removed. */
-export interface RemovedService {
-  readonly overrides: Entry<ServiceDefinition>
-  /** The check that was critical for too long, and the time of the removal in Unix milliseconds. */
-  readonly reaped?: { readonly checkId: string; readonly since: number } | undefined
-}
-
 /** The IDs of the services and checks that were set or deleted, and of the services that those checks belong to. */
 export type RecordChanges = Readonly<Record<'services' | 'checks' | 'servicesOfChecks', Set<string>>>
 
@@ -58,7 +51,7 @@ const none: readonly never[] = []
 
 /** What clients have registered, overridden and removed through the API. Only services and checks are persisted. */
 export class ApiRecords {
-  readonly removedServices = new Map<string, RemovedService>()
+  readonly removedServices = new Map<string, Entry<ServiceDefinition>>()
   readonly removedChecks = new Map<string, Entry<CheckDefinition>>()
   /** The services of files with the tags that a client has set under `reject_api_overrides`. */
   readonly retagged = new Map<string, ServiceRecord>()

@@ -32,7 +32,7 @@ export function endOverrides(context: OverrideContext): void {
     } else if (record.overrides !== undefined || record.hasLostId !== true)
       records.setCheck({ ...record, overrides: undefined, hasLostId: current !== undefined })
   }
-  for (const [id, { overrides }] of records.removedServices)
+  for (const [id, overrides] of records.removedServices)
     if (isOutdated(overrides, declared.service(id), context)) records.removedServices.delete(id)
   for (const [id, overrides] of records.removedChecks)
     if (isOutdated(overrides, declared.check(id), context)) records.removedChecks.delete(id)

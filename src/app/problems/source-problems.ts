@@ -1,4 +1,4 @@
-import { originText, type Agent, type AgentApi } from '../../agent/index.js'
+import type { AgentApi } from '../../agent/index.js'
 import { diagnosticText } from '../../config/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
@@ -31,21 +31,3 @@ export const sourceProblems =
       }
       return [engine, ...containers]
     })
-
-/** Declared services that were critical for too long. They do not return by themselves. */
-export const reapedServiceProblems =
-  (agent: Pick<Agent, 'reapedServices'>): ProblemSource =>
-  ({ authorizer }) =>
-    agent
-      .reapedServices()
-      .filter(({ name }) => authorizer.allows('service', 'read', name))
-      .map(({ id, name, origin, checkId, since }) => ({
-        code: 'service-deregistered',
-        kind: 'critical-service',
-        subject: `service ${JSON.stringify(id)}`,
-        cause: `it is declared at ${originText(origin)}, but deregister_critical_service_after removed it because its check ${JSON.stringify(checkId)} was critical`,
-        remedy:
-          'run "muster reload" to register it again; if you remove deregister_critical_service_after, the service stays registered and returns as soon as it is healthy',
-        since,
-        visibility: () => ({ requires: [{ resource: 'service', name }] }),
-      }))

@@ -94,7 +94,8 @@ export const runKeys: CheckKeys = {
   },
   deregister_critical_service_after: {
     value: 'duration',
-    description: 'Deregister the service after this check has been critical for this long; at least 1m.',
+    description:
+      'Deregister the service after this check has been critical for this long; at least 1m. A service that a file or a container declares stays registered, so that it returns to DNS when it recovers.',
     api: ['DeregisterCriticalServiceAfter', 'deregister_critical_service_after'],
   },
   deregistercriticalserviceafter: {

@@ -35,7 +35,6 @@ const topics: ReadonlyMap<string, string> = new Map(
     'request': 'requests',
     'restart': 'configuration',
     'server': 'server',
-    'service': 'service',
     'snapshot': 'snapshot',
     'source': 'docker',
     'store': 'disk',

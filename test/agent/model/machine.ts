@@ -97,7 +97,7 @@ export class Machine {
       tokens: { agent: 'agent', configFileServiceRegistration: 'files', default: 'default' },
       membership: membership as Membership,
       persistence,
-      createRunner: deps => this.#createRunner(deps),
+      createRunner: deps => this.#createRunner(deps, id => created.agent?.services().has(id) === true),
       bootId: `boot-${this.boots}`,
       watchDirectory: this.disk.watch,
       connectEngine: this.engine.connect,
@@ -136,10 +136,10 @@ export class Machine {
     })
   }
 
-  #createRunner(deps: Omit<RunnerDependencies, 'tls'>): CheckRunner {
+  #createRunner(deps: Omit<RunnerDependencies, 'tls'>, exists: (serviceId: string) => boolean): CheckRunner {
     const reap = (serviceId: string, checkId: string): void => {
-      this.reaped.push(serviceId)
       deps.reports.reap(serviceId, checkId)
+      if (!exists(serviceId)) this.reaped.push(serviceId)
     }
     return createCheckRunner({ ...deps, reports: { ...deps.reports, reap }, tls: plainTls, runCheck: this.#runCheck })
   }

@@ -64,8 +64,7 @@ export function mayBeRejected(request: Request, now: Snapshot): boolean {
   const isDeclared = ({ id }: { readonly id: string }) =>
     now.declared.services.has(id) || now.declared.checks.has(ownIdOf({ id }))
   if (!now.rejectsOverrides || request.do === 'pass-ttl') return false
-  if (request.do === 'register-check')
-    return isDeclared(request.check) || (request.check.reaps && isDeclared({ id: request.check.service }))
+  if (request.do === 'register-check') return isDeclared(request.check)
   if (request.do !== 'register') return isDeclared(request)
   const { service, replaceChecks } = request
   return [service, ...service.checks, ...(replaceChecks ? checksOf(now, service.id) : [])].some(isDeclared)

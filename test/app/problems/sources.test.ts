@@ -9,7 +9,6 @@ import {
   quotaProblems,
   readinessProblems,
 } from '../../../src/app/problems/server-problems.js'
-import { reapedServiceProblems } from '../../../src/app/problems/source-problems.js'
 import { syncLagProblems, unsavedProblems } from '../../../src/app/problems/sync-problems.js'
 import { viewProblems } from '../../../src/app/problems/view-problems.js'
 import { problemSeverities, type Problem } from '../../../src/lib/problem.js'
@@ -18,7 +17,6 @@ import { settingsWith } from '../../http/support/settings.js'
 import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { callerAllowed } from '../../support/caller.js'
 
 const named = (problems: readonly Problem[]) => problems.map(({ code, subject }) => `${code} ${subject}`)
 
@@ -107,19 +105,6 @@ void t.test('a certificate or CA is listed as an agent problem when it is about 
     [after(11, 365, [other.ca.repeat(11) + own.ca]), ['certificate-expired ca']],
   ] as const
   for (const [at, [found, expected]] of table.entries()) t.strictSame(found, expected, `row ${at}`)
-})
-
-void t.test('a deregistered service is listed only for a caller who may read it', async t => {
-  const reaped = {
-    id: 'web1',
-    name: 'web',
-    origin: { source: { describe: () => 'a.json:1' } },
-    checkId: 'ttl',
-    since: 0,
-  }
-  const source = reapedServiceProblems({ reapedServices: () => [reaped] } as never)
-  t.match(source(callerAllowed('service:read:web')), [{ subject: 'service "web1"' }])
-  t.strictSame(source(callerAllowed('service:read:db')), [])
 })
 
 t.test('a datacenter that was never reached has no age', async t => {

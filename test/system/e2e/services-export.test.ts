@@ -101,12 +101,11 @@ void t.test('the export names what it leaves out', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
   await ready(agent)
   await put(agent, 'service/register', { Name: 'web', Port: 1 })
-  await put(agent, 'service/register', { Name: 'db', Check: { TTL: '1h', DeregisterCriticalServiceAfter: '1h' } })
   await put(agent, 'check/register', { Name: 'disk', TTL: '1h' })
   const { code, out, err } = await runExport(agent)
   t.equal(code, 2)
   t.notMatch(out, /web|disk/)
-  t.match(err, /"web" is not exported: a file already.*\n.*"db" has deregister_critical.*\n.*"disk" stays/)
+  t.match(err, /"web" is not exported: a file already.*\n.*"disk" stays/)
 })
 
 void t.test('the export prints nothing for an agent without the route', async t => {

@@ -61,14 +61,9 @@ export class OverrideGuard implements ClientWrites {
     return registrations.removeCheck(id)
   }
 
-  /** A client may add a check to the service of a file, unless that check could deregister the service. */
   #assertAllowed(definition: CheckDefinition): void {
-    const files = this.#deps.files()
-    const declared = files.check(definition.id)
+    const declared = this.#deps.files().check(definition.id)
     if (declared !== undefined && !isEqualCheck(declared.definition, definition)) reject('check', declared)
-    const service = files.service(definition.serviceId)
-    if (declared === undefined && service !== undefined && definition.deregisterCriticalServiceAfter !== undefined)
-      reject('service', service)
   }
 }
 

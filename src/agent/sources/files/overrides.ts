@@ -65,8 +65,6 @@ export class Overrides {
     const { files } = reconciler
     const declared = files.service(serviceId)?.definition
     const registered = local.registered(serviceId)
-    // A removal after a long failure is reported as a problem of its own.
-    if (reconciler.records.removedServices.get(serviceId)?.reaped !== undefined) return []
     if (declared === undefined && files.checksOf(serviceId).length === 0) return []
     const records = new ApiRecords()
     if (declared === undefined && registered !== undefined) records.setService({ definition: registered })

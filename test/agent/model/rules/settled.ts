@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Agent, SyncDenial } from '../../../../src/agent/index.js'
 import { advisoryProblems } from '../../../../src/app/problems/check-problems.js'
 import { configProblems, overrideProblems } from '../../../../src/app/problems/config-problems.js'
-import { reapedServiceProblems, sourceProblems } from '../../../../src/app/problems/source-problems.js'
+import { sourceProblems } from '../../../../src/app/problems/source-problems.js'
 import { deniedSyncProblems, syncLagProblems } from '../../../../src/app/problems/sync-problems.js'
 import { nodeContents } from '../../../../src/catalog/index.js'
 import type { Problem } from '../../../../src/lib/problem.js'
@@ -34,7 +34,7 @@ interface History {
 export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, history: History): void {
   const { records, files, settings } = history
   const { disk } = machine
-  const sources = [overrideProblems, reapedServiceProblems, sourceProblems, deniedSyncProblems, syncLagProblems]
+  const sources = [overrideProblems, sourceProblems, deniedSyncProblems, syncLagProblems]
   const problems = sources.flatMap(source => source(agent)(unrestrictedCaller))
   const ofFiles = configProblems(
     agent,
@@ -166,7 +166,7 @@ function verifyOverrides(
   problems: readonly Problem[],
   ofFiles: readonly Problem[],
 ): void {
-  const listed = problems.filter(({ code }) => code === 'config-overridden' || code === 'service-deregistered')
+  const listed = problems.filter(({ code }) => code === 'config-overridden')
   for (const entry of [...now.declared.services.values(), ...now.declared.checks.values()]) {
     if ('service' in entry && !hasService(now, entry.service)) continue
     const running = runningAs(now, entry)

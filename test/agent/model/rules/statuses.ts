@@ -37,9 +37,12 @@ export class StatusRules {
   }
 
   verify(before: Snapshot, now: Snapshot): void {
-    for (const id of now.reaped)
+    for (const id of now.reaped) {
+      if (isDeclared(id, before) && isDeclared(id, now) && before.services.get(id)?.source !== 'api')
+        violated('reaped', `service ${id} is declared`)
       if (!this.#reapable(before, now.at).includes(id))
         violated('reaped', `service ${id} was not critical for long enough`)
+    }
     const timings = new Map<string, Timing>()
     for (const check of now.checks.values()) {
       if (check.probe !== 'ttl' && !isPolled(check)) continue
@@ -117,10 +120,18 @@ const merged = (timings: readonly Timing[]): Timing => ({
   touchedAt: Math.max(...timings.map(({ touchedAt }) => touchedAt)),
 })
 
+/** Whether a file or a container has the service, which `deregister_critical_service_after` then leaves alone. */
+const isDeclared = (id: string, { declared, containers }: Snapshot): boolean =>
+  declared.services.has(id) || [...containers.values()].some(({ service }) => service.id === id)
+
 /** Verifies that a check runs or expires on time, and returns its next times. */
 function advance(check: RunningCheck, old: Timing, now: Snapshot): Timing {
   const { at } = now
-  const timing = { ...old, criticalSince: check.status === 'passing' ? Infinity : Math.min(old.criticalSince, at) }
+  const timing = {
+    ...old,
+    criticalSince: check.status === 'passing' ? Infinity : Math.min(old.criticalSince, at),
+    touchedAt: isDeclared(check.service, now) ? at : old.touchedAt,
+  }
   if (isReported(check, now)) return { ...timing, earliest: at + ttlMs, latest: at + ttlMs }
   if (at > timing.latest + slackMs && (isPolled(check) || check.status === 'passing'))
     violated('late', `${describe(check)} should have run or expired ${at - timing.latest} ms ago`)

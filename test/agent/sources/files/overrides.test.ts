@@ -243,12 +243,6 @@ t.test('with reject_api_overrides, a file still owns its service after an equal 
   t.notOk(agent.services().has('web'))
 })
 
-t.test('with reject_api_overrides, a client cannot add a check that would deregister the service', async t => {
-  const { agent } = await startNode(t, agentDirs(t, { ...files, ...final }), { dev: true })
-  const check = { Name: 'extra', TTL: '1h', ServiceID: 'web', DeregisterCriticalServiceAfter: '1m' }
-  await t.rejects(registerCheck(check)(agent), { status: 409, message: /service "web" is declared at .*web.json:1/ })
-})
-
 for (const settings of [{}, final])
   t.test(
     `a client's service returns with the check that a file gives it, with ${JSON.stringify(settings)}`,
@@ -264,10 +258,10 @@ for (const settings of [{}, final])
     },
   )
 
-t.test('a replaced service that was critical for too long is reported as deregistered', async t => {
+t.test("a client's check cannot make the agent deregister the service of a file", async t => {
   const runners: RunnerDependencies[] = []
   const { agent } = await startNode(t, agentDirs(t, files), { dev: true, onRunner: deps => runners.push(deps) })
-  await register({ ...sameWeb, Port: 81 })(agent)
-  runners[0]?.reports.reap('web', 'alive')
-  t.strictSame([overridden(agent), agent.reapedServices().map(({ id }) => id)], [[], ['web']])
+  await registerCheck({ Name: 'extra', TTL: '1h', ServiceID: 'web', DeregisterCriticalServiceAfter: '1m' })(agent)
+  runners[0]?.reports.reap('web', 'extra')
+  t.ok(agent.services().has('web'))
 })
