@@ -185,7 +185,9 @@ t.test('a registration fails if it cannot be saved in the data directory, and a 
 })
 
 t.test('re-registering a service saves only the service and check definitions not yet on disk', async t => {
-  const at = agentDirs(t, { 'db.json': { service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } } })
+  const at = agentDirs(t, {
+    'db.json': { reject_api_overrides: false, service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } },
+  })
   const { agent } = await startNode(t, at)
   let lines = 0
   const written = (): string[] => {

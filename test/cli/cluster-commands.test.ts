@@ -276,7 +276,7 @@ t.test("services deregister finds the service's node, and requires -node if seve
 })
 
 t.test('services deregister removes an external service, and warns of an unknown or config-file service', async t => {
-  const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
+  const agent = await startAgent(t, { conf: { 'web.json': { reject_api_overrides: false, service: { name: 'web' } } } })
   await agent.api('/v1/catalog/register', {
     method: 'PUT',
     body: JSON.stringify({ Node: 'ext', Address: '192.0.2.1', Service: { ID: 'e"1', Service: 'e' } }),

@@ -97,7 +97,7 @@ t.test('the client library undoes a registration that is aborted during its requ
 
 t.test('the client library throws for a service that is invalid or belongs to a file', async t => {
   const agent = await startAgent(t, {
-    conf: { 'web.json': { reject_api_overrides: true, service: { name: 'web', port: 81 } } },
+    conf: { 'web.json': { service: { name: 'web', port: 81 } } },
   })
   const { client } = recordingClient(agent.http)
   await t.rejects(client.register(web), { status: 409, message: /is declared at/ })

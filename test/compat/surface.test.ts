@@ -30,7 +30,7 @@ t.test('the changelog names everything public that the previous release has and 
   const directory = temporaryDirectory(t)
   const agent = new ReleaseAgent({ name: 'server', host: await loopbackAddress(), directory, token: managementToken })
   t.teardown(() => agent.stop('SIGKILL'))
-  agent.writeConf('agent.json', { ...aclSettings, auto_reload_config: false })
+  agent.writeConf('agent.json', { ...aclSettings, auto_reload_config: false, reject_api_overrides: false })
   await agent.start(program)
   const env = { MUSTER_HTTP_ADDR: `${agent.host}:8500`, MUSTER_HTTP_TOKEN: agent.token }
   const offered = new Set([

@@ -55,7 +55,7 @@ export const endpointNotes = {
     "`ContentHash` is not the hash that Consul computes for the same service; also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/register': aliasPermissionNote,
   '/v1/agent/service/deregister/*':
-    "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; with `reject_api_overrides`, the status is then [409](reloading.md#overrides); `?node=` forwards the request to that node's agent",
+    "[409](reloading.md#overrides) if a file defines the service; with `reject_api_overrides: false`, it succeeds and sets `X-Muster-Warning`, because a reload registers the service again; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/checks':
     'each entry also reports its source and the time of its last status change (`StatusSince`); a check with `Advisory: true` or `Withheld: true` does not count towards health',

@@ -65,7 +65,8 @@ export const overrideProblems =
       code: 'config-overridden',
       subject: `${kind} ${JSON.stringify(id)}`,
       cause: `it is declared at ${fileAndLine(at)}, but is overridden: a client ${action} it through the API at ${new Date(since).toISOString()}`,
-      remedy: '"muster reload" restores it; with reject_api_overrides, the agent rejects such requests',
+      remedy:
+        '"muster reload" restores it; to reject such requests, remove reject_api_overrides: false from the settings',
       since,
       at,
       visibility: visibilityOf(index, index + 1),

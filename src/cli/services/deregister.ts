@@ -69,7 +69,7 @@ async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['a
 export const command: CliCommand = {
   usage: 'services deregister [options] [FILE...]',
   description:
-    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent returns on the next reload, and with reject_api_overrides cannot be deregistered; remove the file instead.',
+    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent cannot be deregistered, unless reject_api_overrides is false; remove it from the file instead.',
   examples: [
     ['muster services deregister -id=web1', 'by ID'],
     ['muster services deregister -id=web1 -node=n2', 'if several nodes have a service with that ID'],

@@ -131,7 +131,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   enableScriptChecks: false,
   enableLocalScriptChecks: false,
   enableDebug: false,
-  rejectApiOverrides: false,
+  rejectApiOverrides: true,
   leaveOnTerminate: false,
   restartGrace: seconds(30),
   leaveAfterRestartGrace: false,

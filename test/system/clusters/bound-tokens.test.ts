@@ -58,7 +58,9 @@ async function startClient(cluster: Cluster, server: ClusterAgent, name: string,
 /** Starts a client agent with a file of tokens, and waits until the service `db` is registered on it. */
 async function startWithTokens(cluster: Cluster, server: ClusterAgent, name: string, file: string, more: object = {}) {
   const service = { name: 'db', check: { id: 'beat', ttl: '1h', status: 'passing' } }
-  const conf = { 'agent.json': { acl, service, retry_join: [server.address], ...more }, 'tokens.json': file }
+  // Only ACLs shall reject a request.
+  const settings = { acl, service, retry_join: [server.address], reject_api_overrides: false, ...more }
+  const conf = { 'agent.json': settings, 'tokens.json': file }
   const agent = await (await cluster.add({ name, role: 'client', conf })).start()
   await until(`${name} is synced`, async () => (await entriesOf(server, name)).includes('"beat"'))
   return { agent, tokens: tokensIn(file) }

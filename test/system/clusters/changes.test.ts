@@ -40,7 +40,7 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
       }),
     })
   }
-  c2.write('web.json', { service: { name: 'web' } })
+  c2.write('web.json', { reject_api_overrides: false, service: { name: 'web' } })
   await Promise.all(cluster.agents.map(agent => agent.start()))
   const call = async (agent: ClusterAgent, method: string, target: string, body?: unknown, token = root) => {
     const init = {

@@ -30,7 +30,12 @@ for (const enabled of [true, false])
       const wan = { datacenter: 'dc2', retry_join_wan: [home.address], retry_interval_wan: '1s' }
       const [, client] = await Promise.all([
         start('far', 'server', { ...wan, ...service('db') }),
-        start('client', 'client', { retry_join: [home.address], retry_interval: '1s', ...service('own') }),
+        start('client', 'client', {
+          retry_join: [home.address],
+          retry_interval: '1s',
+          reject_api_overrides: false,
+          ...service('own'),
+        }),
       ])
       const write = async (path: string, body: object, method = 'PUT'): Promise<void> => {
         t.equal((await home.api(`/v1/${path}?token=${root}`, { method, body: JSON.stringify(body) })).status, 200, path)

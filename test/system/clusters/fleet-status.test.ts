@@ -58,7 +58,7 @@ t.test('a token sees the problems that the agent itself would show it, and repor
   }
   const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf: serverConf })).start()
   const conf = {
-    'acl.json': { acl, retry_join: [server.address] },
+    'acl.json': { acl, retry_join: [server.address], reject_api_overrides: false },
     'web.json': { service: { name: 'web' } },
     'db.json': { service: { name: 'db' } },
     'check.json': { check: { name: 'disk', ttl: '1h' } },

@@ -64,7 +64,7 @@ t.test('no command or page that is used through another agent sends its token to
   })
   const flags = [`-retry-join=${server.address}`]
   const web = { service: { name: 'web', port: 80, check: { tcp: `${server.address}:8301`, interval: '1s' } } }
-  const conf = { 'agent.json': { ...shared, acl }, 'tokens.json': tokens, 'web.json': web }
+  const conf = { 'agent.json': { ...shared, acl, reject_api_overrides: false }, 'tokens.json': tokens, 'web.json': web }
   const through = await cluster.add({
     name: 'n2',
     role: 'client',

@@ -11,7 +11,7 @@ const operator = 'c0ffee00-0000-4000-8000-000000000002'
 const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
 
 void t.test('reload shows what the watcher has applied, as far as the token may read it', async t => {
-  const agent = await startAgent(t, { shortPaths: true, conf: { 'agent.json': { acl } } })
+  const agent = await startAgent(t, { shortPaths: true, conf: { 'agent.json': { acl, reject_api_overrides: false } } })
   const run = (token: string, ...args: string[]) => muster(args, { agent, env: { CONSUL_HTTP_TOKEN: token } })
   await run(root, 'acl', 'agent-tokens')
   await run(root, 'acl', 'policy', 'create', '-name=operator', '-rules=agent_prefix "" { policy = "write" }')

@@ -11,6 +11,7 @@ void t.test('the API and the CLI report overrides to those who may read them, un
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
   const conf = {
     'agent.json': { acl },
+    'overrides.json': { reject_api_overrides: false },
     'web.json': { service: { name: 'web', port: 80 } },
     'disk.json': { check: { name: 'disk', ttl: '1h', status: 'passing' } },
     'shop.json': { service: { name: 'shop', port: 81 } },
@@ -50,7 +51,7 @@ void t.test('the API and the CLI report overrides to those who may read them, un
     t.strictSame([seen.includes('shop.json'), /web|disk/.test(seen)], [true, false], target)
   }
 
-  writeConf(path.join(agent.conf, 'final.json'), { reject_api_overrides: true })
+  writeConf(path.join(agent.conf, 'overrides.json'), {})
   await until('all are restored', async () => (await run('services')).err === '')
   t.match(await get('/v1/agent/services'), { web: { Port: 80 }, shop: { Port: 81 } })
   const rejected = await put('/v1/agent/service/deregister/web')

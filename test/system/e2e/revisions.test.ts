@@ -141,7 +141,11 @@ t.test('a revision is blamed for the scripts, tags, external nodes and watches t
 t.test('a revision is not blamed for a dead service that returns, but for a failure during its copy', async t => {
   const directory = temporaryDirectory(t, { dead: '', web: '' })
   const service = (name: string) => ({ name, check: { args: ['ls', path.join(directory, name)], interval: '1s' } })
-  const main = { enable_local_script_checks: true, services: [service('dead'), service('web')] }
+  const main = {
+    enable_local_script_checks: true,
+    reject_api_overrides: false,
+    services: [service('dead'), service('web')],
+  }
   let agent = await startAgent(t, { conf: { 'main.json': main, 'REVISION': 'aaa' } })
   const gate = (revision: string, ...flags: string[]) =>
     commandLine(['status', `-revision=${revision}`, '-ignore-earlier-failures', ...flags], { port: agent.http })

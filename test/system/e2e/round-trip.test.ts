@@ -192,7 +192,10 @@ void t.test('a service or check that is read, edited and registered again retain
     { name: 'job', tags_from_checks: { primary: { args: ['true'], interval: '1h' } } },
   ]
   const { send, call, read } = await start(t, '1.21', {
-    conf: { 'db.json': { services }, 'scripts.json': { enable_local_script_checks: true } },
+    conf: {
+      'db.json': { services },
+      'scripts.json': { enable_local_script_checks: true, reject_api_overrides: false },
+    },
     flags: ['-config-expand-env'],
   })
   const hasTags = (tags: string) =>

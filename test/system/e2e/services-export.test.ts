@@ -98,9 +98,10 @@ void t.test('services stay with the API until the agent can expand the reference
 })
 
 void t.test('the export names what it leaves out', async t => {
-  const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
+  const agent = await startAgent(t, { conf: { 'web.json': { reject_api_overrides: false, service: { name: 'web' } } } })
   await ready(agent)
   await put(agent, 'service/register', { Name: 'web', Port: 1 })
+  await put(agent, 'service/register', { Name: 'db' })
   await put(agent, 'check/register', { Name: 'disk', TTL: '1h' })
   const { code, out, err } = await runExport(agent)
   t.equal(code, 2)

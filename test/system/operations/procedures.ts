@@ -50,6 +50,8 @@ export async function install(context: Context, host: string, { withKeys = true 
   await machine.write('hostname', state.node)
   await machine.write('conf/00-agent.json', {
     client_addr: '0.0.0.0',
+    // The operations include overrides.
+    reject_api_overrides: false,
     performance: { leave_drain_time: '100ms' },
     service: { name: 'base', port: 80 },
     templates: [{ contents: template, destination: 'rendered', token: machine.token }],

@@ -58,7 +58,9 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
 
 /** Three pages report a service that a client has replaced, until a reload restores it. */
 export async function overriddenService(t: Test, browser: Browser): Promise<void> {
-  const agent = await startAgent(t, { conf: { 'web3.json': { service: { name: 'web3', port: 8080 } } } })
+  const agent = await startAgent(t, {
+    conf: { 'agent.json': { reject_api_overrides: false }, 'web3.json': { service: { name: 'web3', port: 8080 } } },
+  })
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: '{"Name": "web3", "Port": 9}' })
   const { page, errors, go } = await visit(browser, agent)
   await page.getByRole('link', { name: /"web3" is overridden.*web3\.json:\d.*muster reload/ }).waitFor()

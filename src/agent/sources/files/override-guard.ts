@@ -73,7 +73,7 @@ function reject(kind: 'service' | 'check', { definition, origin }: Entry<{ reado
     `the ${kind} ${JSON.stringify(definition.id)} is declared at ${originText(origin)}: change it there`,
     {
       status: 409,
-      hint: 'its agent has reject_api_overrides; to take a service out of DNS for a while, use maintenance mode',
+      hint: 'to take a service out of DNS for a while, use maintenance mode; to let requests override files, add this line to the settings of its agent: reject_api_overrides: false',
     },
   )
 }

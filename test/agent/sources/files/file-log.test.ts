@@ -19,7 +19,8 @@ function reader(log: RecordingLog): () => readonly string[] {
 }
 
 t.test('the log names each file that is loaded, changed or removed, with the entries that it affects', async t => {
-  const dirs = agentDirs(t, { 'web.json': { services: [{ name: 'web' }, { name: 'api' }] }, 'agent.json': {} })
+  const allowing = { reject_api_overrides: false }
+  const dirs = agentDirs(t, { 'web.json': { services: [{ name: 'web' }, { name: 'api' }] }, 'agent.json': allowing })
   const { agent, log } = await startNode(t, dirs)
   const lines = reader(log)
   t.strictSame(lines(), [
@@ -29,7 +30,7 @@ t.test('the log names each file that is loaded, changed or removed, with the ent
   ])
   const probe = { check: { id: 'probe', name: 'probe', ttl: '1h', service_id: 'web' } }
   for (const [name, content, expected] of [
-    ['agent.json', {}, undefined],
+    ['agent.json', allowing, undefined],
     ['web.json', { service: { name: 'web', port: 1 } }, 'changed|web.json|removed=service api|changed=service web'],
     ['probe.json', '{', 'not loaded|probe.json'],
     ['probe.json', probe, 'loaded|probe.json|added=check probe of service web'],

@@ -14,7 +14,8 @@ const files = {
   'db.json': { service: { name: 'db', tags: ['replica'], enable_tag_override: true } },
   'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } },
 }
-const final = { 'agent.json': { reject_api_overrides: true } }
+const allowing = { 'agent.json': { reject_api_overrides: false } }
+const overridable = { ...files, ...allowing }
 const alive = { CheckID: 'alive', Name: 'alive', TTL: '60m' }
 const sameWeb = { Name: 'web', Port: 80, Tags: ['v1'], Check: alive }
 
@@ -98,7 +99,7 @@ const harmless: readonly (readonly [string, Write])[] = [
 
 for (const [name, write, expected] of overriding) {
   t.test(`${name} is reported and logged as an override until a reload restores the file`, async t => {
-    const { agent, log } = await startNode(t, agentDirs(t, files), { dev: true })
+    const { agent, log } = await startNode(t, agentDirs(t, overridable), { dev: true })
     const declared = state(agent)
     const started = Date.now()
     await write(agent)
@@ -112,15 +113,19 @@ for (const [name, write, expected] of overriding) {
     t.strictSame([overridden(agent), state(agent)], [[], declared])
   })
 
-  t.test(`with reject_api_overrides, ${name} gets a 409 that names the file`, async t => {
-    const { agent } = await startNode(t, agentDirs(t, { ...files, ...final }), { dev: true })
+  t.test(`by default, ${name} gets a 409 that names the file and the setting`, async t => {
+    const { agent } = await startNode(t, agentDirs(t, files), { dev: true })
     const declared = state(agent)
-    await t.rejects(write(agent), { status: 409, message: `${expected.split(' ').at(-1)}: change it there` })
+    await t.rejects(write(agent), {
+      status: 409,
+      message: `${expected.split(' ').at(-1)}: change it there`,
+      hint: /reject_api_overrides: false$/,
+    })
     t.strictSame([overridden(agent), state(agent), agent.services().size], [[], declared, 2])
   })
 }
 
-for (const settings of [{}, final])
+for (const settings of [{}, allowing])
   t.test(`requests that leave the files in effect are no overrides, with ${JSON.stringify(settings)}`, async t => {
     const { agent, log, catalog } = await startNode(t, agentDirs(t, { ...files, ...settings }), { dev: true })
     for (const [name, write] of harmless) {
@@ -134,7 +139,7 @@ for (const settings of [{}, final])
 t.test('after any sequence of requests, an override is reported exactly if an entry differs from its file', async t => {
   const random = newRandom()
   const writes = [...overriding, ...harmless]
-  for (const settings of [{}, final]) {
+  for (const settings of [{}, allowing]) {
     const { agent } = await startNode(t, agentDirs(t, { ...files, ...settings }), { dev: true })
     const declared = JSON.stringify(state(agent))
     const history: string[] = []
@@ -146,7 +151,7 @@ t.test('after any sequence of requests, an override is reported exactly if an en
         if (errorCode(error) === undefined) throw error
       })
       const differs = JSON.stringify(state(agent)) !== declared
-      const mayDiffer = settings !== final && name !== 'reload'
+      const mayDiffer = settings === allowing && name !== 'reload'
       if (differs !== agent.overrides().length > 0 || (differs && !mayDiffer)) t.fail(history.slice(-10).join(', '))
     }
     t.equal(new Set(history).size, writes.length + 1, 'every request and a reload were tried')
@@ -155,7 +160,7 @@ t.test('after any sequence of requests, an override is reported exactly if an en
 
 t.test('a registration with other tags_from_checks is an override', async t => {
   const primary = { tcp: '127.0.0.1:1', interval: '1h' }
-  const dirs = agentDirs(t, { 'db.json': { service: { name: 'db', tags_from_checks: { primary } } } })
+  const dirs = agentDirs(t, { ...allowing, 'db.json': { service: { name: 'db', tags_from_checks: { primary } } } })
   const { agent } = await startNode(t, dirs, { dev: true })
   const cases = [
     [{ primary }, 0],
@@ -170,7 +175,7 @@ t.test('a registration with other tags_from_checks is an override', async t => {
 })
 
 t.test('a registration with a check that the file lacks is an override', async t => {
-  const { agent } = await startNode(t, agentDirs(t, files), { dev: true })
+  const { agent } = await startNode(t, agentDirs(t, overridable), { dev: true })
   await register({ ...sameWeb, Checks: [{ CheckID: 'extra', TTL: '1h' }] })(agent)
   t.strictSame(overridden(agent), ['service web replaced web.json:1'])
   await agent.reload('api')
@@ -180,7 +185,7 @@ t.test('a registration with a check that the file lacks is an override', async t
 const startWatching = (t: Test, dirs: AgentDirs) => startNode(t, dirs, { watch: true })
 
 t.test('an override outlasts edits of other files, and ends with an edit of its own file', async t => {
-  const dirs = agentDirs(t, files)
+  const dirs = agentDirs(t, overridable)
   const { agent } = await startWatching(t, dirs)
   await register({ Name: 'web', Port: 81 })(agent)
   const before = agent.overrides()
@@ -194,7 +199,7 @@ t.test('an override outlasts edits of other files, and ends with an edit of its 
 })
 
 t.test('an override ends when its service moves, even if it is declared twice in between', async t => {
-  const dirs = agentDirs(t, files)
+  const dirs = agentDirs(t, overridable)
   const { agent } = await startWatching(t, dirs)
   await register({ Name: 'web', Port: 81 })(agent)
   dirs.write('moved.json', files['web.json'])
@@ -205,7 +210,7 @@ t.test('an override ends when its service moves, even if it is declared twice in
 })
 
 t.test("a client's registration outlasts the deletion of the file that declared its service", async t => {
-  const dirs = agentDirs(t, files)
+  const dirs = agentDirs(t, overridable)
   const { agent } = await startWatching(t, dirs)
   await register({ ...sameWeb, Port: 81 })(agent)
   dirs.write('web.json', undefined)
@@ -214,12 +219,12 @@ t.test("a client's registration outlasts the deletion of the file that declared 
 })
 
 t.test('turning on reject_api_overrides restores the entries of all files, also after a restart', async t => {
-  const dirs = agentDirs(t, files)
+  const dirs = agentDirs(t, overridable)
   const { agent, stop } = await startWatching(t, dirs)
   const declared = state(agent)
   await agent.deregisterService('db')
   await registerCheck({ ...alive, TTL: '1m', ServiceID: 'web' })(agent)
-  dirs.write('agent.json', final['agent.json'])
+  dirs.write('agent.json', {})
   await until('the setting is applied', () => agent.settings.rejectApiOverrides)
   t.strictSame([overridden(agent), state(agent)], [[], declared])
   dirs.write('web.json', { service: { name: 'web' } })
@@ -228,8 +233,8 @@ t.test('turning on reject_api_overrides restores the entries of all files, also 
   t.notOk((await startNode(t, dirs)).agent.checks().has('alive'), "the client's check is no longer persisted")
 })
 
-t.test('with reject_api_overrides, a file still owns its service after an equal registration', async t => {
-  const dirs = agentDirs(t, { ...files, ...final })
+t.test('by default, a file still owns its service after an equal registration', async t => {
+  const dirs = agentDirs(t, files)
   const { agent } = await startNode(t, dirs)
   await registerCheck({ Name: 'extra', TTL: '1h', ServiceID: 'web' })(agent)
   await agent.setMaintenance('web', true, '')
@@ -243,7 +248,7 @@ t.test('with reject_api_overrides, a file still owns its service after an equal 
   t.notOk(agent.services().has('web'))
 })
 
-for (const settings of [{}, final])
+for (const settings of [{}, allowing])
   t.test(
     `a client's service returns with the check that a file gives it, with ${JSON.stringify(settings)}`,
     async t => {

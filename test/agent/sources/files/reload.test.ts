@@ -175,7 +175,11 @@ t.test('a broken config file is logged and its last good content is used, also a
 })
 
 t.test('a reload restores configured services and checks that an API client removed or replaced', async t => {
-  const at = agentDirs(t, { 'web.json': web, 'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
+  const at = agentDirs(t, {
+    'agent.json': { reject_api_overrides: false },
+    'web.json': web,
+    'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } },
+  })
   const { agent, catalog, log } = await startNode(t, at)
   t.equal(await agent.deregisterService('web'), true)
   t.equal(await agent.deregisterCheck('disk'), true)
@@ -271,7 +275,7 @@ t.test('reload requests that arrive during a reload are all served by a single f
 })
 
 t.test('the agent reloads when a config file is added, edited, broken or removed', async t => {
-  const at = agentDirs(t, { 'web.json': web })
+  const at = agentDirs(t, { 'agent.json': { reject_api_overrides: false }, 'web.json': web })
   const { agent, catalog, log } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'new.json')
   at.write('new.json', { service: { name: 'new', port: 1 } })
