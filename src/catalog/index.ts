@@ -38,8 +38,9 @@ export type { Session } from './sessions/types.js'
 export { assertSessionId, createSession, destroySession, type SessionRequest } from './commands/session.js'
 export { startSessionReaper } from './sessions/reaper.js'
 export { entryId } from './entry-id.js'
+export { changedEntries, type ChangedEntry } from './changed-entries.js'
 export { denialOf, isResultVisible } from './txn/authorize.js'
-export { isWriteOp, readTransaction, runTransaction } from './txn/transaction.js'
+export { isWriteOp, nodesOf, plannedWrites, readTransaction, runTransaction } from './txn/transaction.js'
 export type { TxnOp, TxnOutcome, TxnResult } from './txn/types.js'
 export { isTemplate, type PreparedQuery, type QueryData, type ServiceQuery } from './queries/types.js'
 export { createQuery, deleteQuery, updateQuery } from './commands/queries/query.js'
@@ -100,7 +101,12 @@ export {
 } from './acl/replication-state.js'
 export { isLive } from './acl/token-validity.js'
 export { aclNotFound, invalidAcl, permissionDenied } from './acl/names.js'
-export { authorizeDeregister, authorizeNodeWrite, authorizeRegister } from './acl/authorize-registration.js'
+export {
+  authorizeDeregister,
+  authorizeNodeWrite,
+  authorizeRegister,
+  nodesWritten,
+} from './acl/authorize-registration.js'
 export { checkBoundIdentity, checkBoundNode } from './acl/bound-tokens.js'
 export { guarded } from './acl/guarded.js'
 export { exactNode } from './named-node.js'

@@ -10,7 +10,10 @@ const ivBytes = 12
 const tagBytes = 16
 
 /** The kind of a message, and what it is valid for. A message does not open in another context. */
-export type SealContext = readonly [kind: 'status report' | 'challenge' | 'decision', ...scope: string[]]
+export type SealContext = readonly [
+  kind: 'status report' | 'challenge' | 'decision' | 'protected entries',
+  ...scope: string[],
+]
 
 const keyOf = (probeKey: string, context: SealContext): Buffer =>
   createHmac('sha256', probeKey).update(JSON.stringify(context)).digest()

@@ -1,3 +1,4 @@
+import type { NodeEntry, ProtectedEntry } from '../model/catalog/node-entry.js'
 import type { StatusReport } from '../model/catalog/status-report.js'
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
@@ -31,6 +32,8 @@ export interface Machine {
   readonly bootId: string | undefined
   /** The names of the local services that a request about a service or check ID concerns; '' is for a list. */
   readonly servicesOf: (id: string) => readonly string[]
+  /** The first of these entries that the agent's files protect from catalog writes. */
+  readonly findProtected: (entries: readonly NodeEntry[]) => ProtectedEntry | undefined
   /** Whether the machine had the advertised address and has lost it. */
   isAddressLost(): boolean
   /** Whether the agent is about to restart at another address. */

@@ -490,7 +490,7 @@ const definition = (id: string): ServiceDefinition => ({
 })
 
 void t.test("a catalog write to the agent's own node returns a warning that the agent manages that node", async t => {
-  const { put, agent } = await serve(t)
+  const { put, agent } = await serve(t, { rejectApiOverrides: false })
   agent.declare(definition('filed'), 'conf/web3.json', 4)
   await agent.registerService({ definition: definition('asked'), replaceExistingChecks: false })
   const write = async (verb: string, body: Json): Promise<string> => {

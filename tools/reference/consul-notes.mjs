@@ -74,7 +74,7 @@ export const endpointNotes = {
   '/debug/pprof/trace': 'returns V8 and Node.js trace events',
   '/debug/pprof/goroutine': 'returns the number of active Node.js resources by type',
   '/v1/catalog/register':
-    'if the node has a running agent, which will restore its own entries, `X-Muster-Warning` names that agent; 409 for a node that the servers declare; a node keeps its ID when a registration omits it; service and check IDs are case-sensitive',
+    "if the node has a running agent, which will restore its own entries, `X-Muster-Warning` names that agent; 409 for a node that the servers declare, and for [what an agent's files declare](reloading.md#overrides); a node keeps its ID when a registration omits it; service and check IDs are case-sensitive",
   '/v1/catalog/deregister': 'same as `/v1/catalog/register`',
   '/v1/catalog/nodes':
     'nodes mirrored from Consul have an `Origin` field, here and in all other responses that contain nodes',

@@ -17,6 +17,7 @@ import { originText } from '../sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
+import { withMaps } from '../../model/catalog/with-maps.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
 import type { SyncEntry } from './denial-log.js'
 
@@ -216,13 +217,6 @@ const sameCheck = (stored: Check, desired: CheckData, ignoreOutput: boolean): bo
     desired,
     ignoreOutput && stored.output !== rebootedOutput ? ['node', 'since', 'output'] : ['node', 'since'],
   )
-
-/** Replaces null maps with empty ones, which mean the same to an agent. */
-const withMaps = <Data extends NodeData | ServiceData>(data: Data): Data => ({
-  ...data,
-  meta: data.meta ?? {},
-  taggedAddresses: data.taggedAddresses ?? {},
-})
 
 /** Combines two requests. The entries of the second win. */
 export function union(a: SyncRequest, b: SyncRequest): SyncRequest {

@@ -1,6 +1,7 @@
 import {
   DecisionVerifier,
   nodeAgent,
+  registerProtectedHandler,
   type Membership,
   type NodeAgent,
   type NodeAgentDeps,
@@ -14,10 +15,11 @@ interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
 
 /** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one gets. */
 export function openNodeRequests(
-  { settings, nodeId, rpc, machine: { servicesOf }, clock }: ClusterDeps,
+  { settings, nodeId, rpc, machine: { servicesOf, findProtected }, clock }: ClusterDeps,
   { membership, probeKey, decide }: NodeRequestDeps,
 ): { readonly owner: (node: string) => NodeAgent | undefined; readonly decisions: DecisionVerifier } {
   const aclsEnabled = settings.acl.enabled
+  registerProtectedHandler(rpc.server, probeKey, findProtected)
   return {
     owner: node => nodeAgent({ client: rpc.client, agentRpc: rpc.agentRpc, membership, decide }, node),
     decisions: new DecisionVerifier(rpc.server, { nodeId, probeKey, aclsEnabled, servicesOf, clock }),

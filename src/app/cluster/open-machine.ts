@@ -1,5 +1,5 @@
 import os from 'node:os'
-import { isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
+import { findProtected, isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
 import type { Machine, Membership } from '../../cluster/index.js'
 import { machineInterfaces, type NamedAddress } from '../../config/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
@@ -49,6 +49,10 @@ export function openMachine(deps: MachineDeps): Machine {
     statusReport: () => {
       const running = agent()
       return running && statusReport(running)
+    },
+    findProtected: entries => {
+      const running = agent()
+      return running && findProtected(running, entries)
     },
     servicesOf: id => {
       const running = agent()

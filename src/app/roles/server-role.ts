@@ -7,6 +7,7 @@ import {
   type RpcTokenResolver,
   createCoordinateBatch,
   decide,
+  queryProtected,
   Keyrings,
   type LeaderTask,
   type Formation,
@@ -229,6 +230,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       datacenter: name => wan.route(name),
       owner,
       decisions,
+      findProtected: (node, entries) => queryProtected(catalog, rpc.agentRpc, node, entries),
       leader: () => {
         const name = otherLeader(catalog, membership, nodeId)?.name
         return name === undefined ? undefined : owner(name)?.route

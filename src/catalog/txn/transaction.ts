@@ -1,7 +1,8 @@
 import { runAtOnce, visiting, type Work } from '../../lib/async/in-slices.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Condition, Revision } from '../../store/index.js'
-import type { CatalogReads, CatalogWrites, CatalogCommand } from '../api.js'
+import { nodesWritten } from '../acl/authorize-registration.js'
+import type { CatalogReads, CatalogWrites, CatalogCommand, PlannedWrite } from '../api.js'
 import { CatalogDraft } from '../commands/draft.js'
 import { WriteSet } from '../commands/write-set.js'
 import type { CapturedEntry } from '../kv/captured-entry.js'
@@ -14,6 +15,13 @@ import type { CauseSource } from '../../model/changes.js'
 
 /** Whether an operation may write. Unknown verbs are classified as in Consul. */
 export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerbs.has(op.verb) : op.verb !== 'get')
+
+/** Returns the names of the nodes that an operation is about. */
+export function nodesOf(state: CatalogReads, op: TxnOp): readonly string[] {
+  if (op.kind === 'kv') return []
+  if (op.kind === 'node') return nodesWritten(state, op.node)
+  return [op.kind === 'service' ? op.node : (op.check.node ?? '')]
+}
 
 /** Authorizes an operation against the state that it is planned from. Returns the error if it is denied. */
 export type Authorize = (op: TxnOp, state: CatalogReads) => string | undefined
@@ -121,6 +129,21 @@ export async function runTransaction(
   return 'errors' in result
     ? result
     : { results: result.resultsByOp.flat().map(one => withCommitRevision(one, revision)) }
+}
+
+/** Returns what each operation would write, or nothing if the transaction would fail. */
+export function plannedWrites(
+  state: CatalogReads,
+  ops: readonly TxnOp[],
+  authorize: Authorize,
+): readonly (readonly PlannedWrite[])[] {
+  const writesByOp: (readonly PlannedWrite[])[] = []
+  const plan = transaction(ops, authorize, unlimited, (draft, op) => {
+    run(draft, op)
+    writesByOp.push(draft.changes.then)
+    return () => []
+  })(state)
+  return 'rejection' in plan || 'errors' in plan.result ? [] : writesByOp
 }
 
 /**

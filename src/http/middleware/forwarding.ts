@@ -8,6 +8,7 @@ import {
 } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
+import type { NodeEntry, ProtectedEntry } from '../../model/catalog/node-entry.js'
 import type { Settings } from '../../config/index.js'
 import type { ClusterChange, DecisionVerifier, NodeAgent } from '../../cluster/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
@@ -55,6 +56,8 @@ export interface Forwarding {
   readonly owner?: (node: string) => NodeAgent | undefined | Promise<NodeAgent | undefined>
   /** Verifies the decisions that forwarded requests carry in place of a token. */
   readonly decisions?: Pick<DecisionVerifier, 'accept'>
+  /** On a server, returns the first of these entries that the files of another node's agent protect. */
+  readonly findProtected?: (node: string, entries: readonly NodeEntry[]) => Promise<ProtectedEntry | undefined>
   /** On a server, returns the leader unless it is this server or unknown. */
   readonly leader?: () => RequestRoute | undefined
 }

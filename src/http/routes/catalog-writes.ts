@@ -1,12 +1,22 @@
 import { sameName } from '../../lib/text/same-name.js'
 import { originText, type EntryOrigin } from '../../agent/index.js'
-import { deregister, entryId, register, authorizeDeregister, authorizeRegister, guarded } from '../../catalog/index.js'
+import {
+  deregister,
+  entryId,
+  register,
+  authorizeDeregister,
+  authorizeRegister,
+  guarded,
+  nodesWritten,
+  type CatalogCommand,
+} from '../../catalog/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import type { RouteDeps } from '../deps.js'
 import { namedDatacenter, readDeregistration, readRegistration } from '../request/registration-body.js'
 import { addressWarnings, warningHeader } from '../middleware/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
+import { findOverride, hasLiveAgent } from './catalog-overrides.js'
 
 /** `/v1/catalog/register` and `deregister`. */
 export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -36,22 +46,19 @@ export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-async function put(
-  { catalog, settings, agent, clock }: RouteDeps,
-  { body, caller, cause }: ApiRequest,
-): Promise<ApiResponse> {
+async function put(deps: RouteDeps, apiRequest: ApiRequest): Promise<ApiResponse> {
+  const { catalog, settings, agent, clock } = deps
+  const { body, caller } = apiRequest
   const request = readRegistration(body)
   const since = clock.now()
   const command = register({
     ...request,
     ...(request.checks !== undefined && { checks: request.checks.map(check => ({ ...check, since })) }),
   })
-  await catalog.execute(
-    guarded(caller, command, state => {
-      authorizeRegister(caller, state, request)
-    }),
-    cause,
-  )
+  const authorized = guarded(caller, command, state => {
+    authorizeRegister(caller, state, request)
+  })
+  await executeUnlessOverride(deps, apiRequest, nodesWritten(catalog, request), authorized)
   const { service } = request
   const addresses = addressWarnings([request.address ?? '', service?.address ?? ''])
   if (!sameName(request.node, settings().nodeName))
@@ -72,7 +79,8 @@ async function put(
   )
 }
 
-async function remove(deps: RouteDeps, { body, caller, cause }: ApiRequest): Promise<ApiResponse> {
+async function remove(deps: RouteDeps, apiRequest: ApiRequest): Promise<ApiResponse> {
+  const { body, caller, cause } = apiRequest
   const { catalog, settings, agent } = deps
   const { node, serviceId, checkId } = readDeregistration(body)
   const command = guarded(caller, deregister({ node, serviceId, checkId }), state => {
@@ -80,7 +88,7 @@ async function remove(deps: RouteDeps, { body, caller, cause }: ApiRequest): Pro
   })
   if (!sameName(node, settings().nodeName)) {
     const known = warningHeader(otherOwnerWarning(catalog, node))
-    await catalog.execute(command, cause)
+    await executeUnlessOverride(deps, apiRequest, [node], command)
     return json(true, 200, known)
   }
   const entry = serviceId !== '' ? agent.services().get(serviceId) : agent.checks().get(checkId)
@@ -88,8 +96,23 @@ async function remove(deps: RouteDeps, { body, caller, cause }: ApiRequest): Pro
   if (entry?.origin.source.isDeclarative === false) {
     if (!caller.unrestricted) authorizeDeregister(caller, catalog, { node, serviceId, checkId })
     await (serviceId !== '' ? agent.deregisterService(serviceId, cause()) : agent.deregisterCheck(checkId, cause()))
-  } else await catalog.execute(command, cause)
+  } else await executeUnlessOverride(deps, apiRequest, [node], command)
   return json(true, 200, removalWarning(settings().nodeName, serviceId, checkId, entry?.origin))
+}
+
+/** @throws MusterError AGENT_DECLARED if the command would override the files of the agent of one of these nodes */
+async function executeUnlessOverride(
+  deps: RouteDeps,
+  { caller, cause }: ApiRequest,
+  nodes: readonly string[],
+  command: CatalogCommand<unknown>,
+): Promise<void> {
+  const override = await findOverride(deps, caller, nodes, () => {
+    const plan = command(deps.catalog)
+    return 'rejection' in plan ? [] : [plan.then]
+  })
+  if (override !== undefined) throw override.error
+  await deps.catalog.execute(command, cause)
 }
 
 function removalWarning(owner: string, serviceId: string, checkId: string, from: EntryOrigin | undefined): HeaderList {
@@ -108,7 +131,7 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
 
 /** Writes to the node of another live agent are undone by its next sync, since that agent owns the node's entries. */
 const otherOwnerWarning = (catalog: RouteDeps['catalog'], node: string): readonly string[] =>
-  catalog.members.named(node).some(({ state }) => state === 'alive')
+  hasLiveAgent(catalog, node)
     ? [
         `agent ${node} is alive and owns this node: its next sync restores its own entries and removes all others; use its own API, /v1/agent/service`,
       ]

@@ -2,6 +2,8 @@ import { filtering, runInSlices } from '../../lib/async/in-slices.js'
 import { AclFilter } from '../../policy/index.js'
 import {
   isWriteOp,
+  nodesOf,
+  plannedWrites,
   readTransaction as answerFrom,
   runTransaction,
   type CatalogReads,
@@ -18,6 +20,7 @@ import type { RouteDeps } from '../deps.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
+import { findOverride } from './catalog-overrides.js'
 import { readTransaction } from '../request/txn-body.js'
 import { resultJson } from '../serializers/txn-json.js'
 import { jsonList, jsonType, type ResponseContent } from '../response/body-serializer.js'
@@ -43,7 +46,7 @@ export const txnRoutes = (deps: RouteDeps): readonly Route[] => [
 ]
 
 async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const { catalog, settings, membership, lastContact, reads } = deps
+  const { catalog, settings, reads } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize, request.consul.maxTxnOperations)
   const hints = new Set<string | undefined>()
@@ -74,7 +77,19 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
       ...hint,
     ])
   }
-  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit, request.cause))
+  if (!ops.some(isWriteOp)) {
+    const { queryMeta, headers } = await prepareRead(deps, request)
+    return respond(await runInSlices(answerFrom(catalog, ops, authorize, limit)), queryMeta, headers)
+  }
+  const nodes = ops.flatMap(op => nodesOf(catalog, op))
+  const override = await findOverride(deps, request.caller, nodes, () => plannedWrites(catalog, ops, authorize))
+  if (override === undefined) return respond(await runTransaction(catalog, ops, authorize, limit, request.cause))
+  hints.add(override.error.hint)
+  return respond({ errors: [{ opIndex: override.opIndex, what: override.error.message }] })
+}
+
+/** Waits for the consistency that a read-only transaction requests, and returns the metadata of its response. */
+async function prepareRead({ catalog, settings, membership, lastContact }: RouteDeps, request: ApiRequest) {
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),
@@ -89,13 +104,8 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     NotModified: false,
     Backend: 0,
   }
-  const outcome = await runInSlices(answerFrom(catalog, ops, authorize, limit))
-  return respond(outcome, queryMeta, [
-    'X-Consul-Knownleader',
-    String(knownLeader),
-    'X-Consul-Lastcontact',
-    String(queryMeta.LastContact),
-  ])
+  const headers = ['X-Consul-Knownleader', String(knownLeader), 'X-Consul-Lastcontact', String(queryMeta.LastContact)]
+  return { queryMeta, headers }
 }
 
 /** Returns a transaction's response content. `extra` holds additional members of the object. */

@@ -51,6 +51,7 @@ export const machine: Machine = {
   isAddressLost: () => false,
   statusReport: () => undefined,
   servicesOf: () => [],
+  findProtected: () => undefined,
 }
 
 /** Returns a client agent's heartbeat message. */

@@ -58,7 +58,7 @@ t.test(
 
 const serverOnlyMethods = [
   ...['changes/inventory', 'changes/read', 'fleet/reports'],
-  ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
+  ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate', 'node/protected'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['servers/check-ports', 'servers/compare-log'],
   ...['enter', 'entering', 'gone', 'hash', 'health', 'meant', 'members', 'move-leader'].map(name => `servers/${name}`),

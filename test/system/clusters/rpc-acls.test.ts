@@ -66,6 +66,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'member/list': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1' }) },
   'member/standing': open,
   'member/witness': { gets: 'absent' },
+  'node/protected': open,
   'server/age': { gets: 'open', body: () => ({ datacenter: '' }) },
   'query/resolve': {
     gets: 'blind',

@@ -5,7 +5,9 @@ import { until } from '../../support/until.js'
 const put = (body: unknown): RequestInit => ({ method: 'PUT', body: JSON.stringify(body) })
 
 t.test("a direct catalog write to a running agent's node returns a warning, and the agent reverts it", async t => {
-  const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
+  const agent = await startAgent(t, {
+    conf: { 'web.json': { reject_api_overrides: false, service: { name: 'web', port: 80 } } },
+  })
   const response = await agent.api(
     '/v1/catalog/register',
     put({ Node: 'n1', Address: '127.0.0.1', Service: { Service: 'zombie', Port: 1 } }),

@@ -1,10 +1,10 @@
 import type { CheckDefinition } from '../../../config/index.js'
-import { MusterError } from '../../../lib/errors.js'
 import type { DeregisterOptions, LocalReads, ServiceRegistration } from '../../api.js'
 import type { DeclaredIndex } from '../../reconcile/declared-index.js'
 import type { Registrations } from '../../registrations.js'
 import { originText, type Entry } from '../source.js'
 import { isEqualCheck, isEqualService } from './equal-definitions.js'
+import { overrideError } from './protected-entries.js'
 
 /** What a client can do to the services and checks of an agent. */
 export type ClientWrites = Pick<Registrations, 'registerService' | 'registerCheck' | 'removeService' | 'removeCheck'>
@@ -68,12 +68,5 @@ export class OverrideGuard implements ClientWrites {
 }
 
 function reject(kind: 'service' | 'check', { definition, origin }: Entry<{ readonly id: string }>): never {
-  throw new MusterError(
-    'AGENT_DECLARED',
-    `the ${kind} ${JSON.stringify(definition.id)} is declared at ${originText(origin)}: change it there`,
-    {
-      status: 409,
-      hint: 'to take a service out of DNS for a while, use maintenance mode; to let requests override files, add this line to the settings of its agent: reject_api_overrides: false',
-    },
-  )
+  throw overrideError(`the ${kind} ${JSON.stringify(definition.id)}`, originText(origin))
 }
