@@ -23,7 +23,6 @@ export const deregister = ({
   drafted(draft => {
     if (node === '') throw new MusterError('DEREGISTER_INVALID', 'Must provide node')
     assertNodeNotMirrored(draft.state, node)
-    assertNodeNotDeclared(draft, node)
     if (serviceId !== '') {
       const service = draft.state.services.get(node, serviceId)
       if (service !== undefined) draft.deleteService(service)
@@ -35,5 +34,6 @@ export const deregister = ({
       if (found === undefined) draft.deleteContents(node)
       else draft.deleteNode(found)
     }
+    if (draft.size > 0) assertNodeNotDeclared(draft, node)
     return { writes: draft.size }
   })

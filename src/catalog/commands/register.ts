@@ -85,7 +85,6 @@ export const register = (request: RegisterRequest): CatalogCommand<{ readonly wr
   drafted(draft => {
     assertNode(request)
     assertNodeNotMirrored(draft.state, request.node)
-    assertNodeNotDeclared(draft, request.node)
     const service = request.service === undefined ? undefined : completeService(request.service)
     assertWithinLimit(tagsProblem(service?.tags))
     const node = registerNode(draft, request)
@@ -98,6 +97,7 @@ export const register = (request: RegisterRequest): CatalogCommand<{ readonly wr
           `the registration stores more than ${maxStoredBytes} bytes: each check holds a copy of its service's tags`,
         )
     }
+    if (draft.size > 0) assertNodeNotDeclared(draft, request.node)
     return { writes: draft.size }
   })
 

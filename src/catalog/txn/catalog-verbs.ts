@@ -1,5 +1,4 @@
 import { entryId } from '../entry-id.js'
-import { assertNodeNotDeclared } from '../commands/declared/origin.js'
 import type { CatalogDraft } from '../commands/draft.js'
 import { nodeIdError } from '../commands/node-id.js'
 import { upsertNode } from '../commands/upsert-node.js'
@@ -31,7 +30,6 @@ export function runNodeOp(draft: CatalogDraft, { verb, node: data, index }: Node
   if (problem !== undefined) throw invalidOp(`Bad node ID: ${problem}`)
   if (!['set', 'cas', 'delete', 'delete-cas'].includes(verb)) throw failure(`unknown Node verb ${quoted(verb)}`)
   assertNodeNotMirrored(draft.state, name)
-  assertNodeNotDeclared(draft, name)
   const existing = draft.nodeNamed(name)
   if (verb === 'cas' && !matches(draft, nodeKey(name), existing, index))
     throw failure(`failed to set node ${quoted(name)}, index is stale`)
@@ -60,7 +58,6 @@ export function runServiceOp(
   verifyOp(draft, { verb, index }, { kind: 'Service', subject, key: serviceKey(nodeName, id), existing })
   if (verb === 'get') return () => service(existing)
   assertNodeNotMirrored(draft.state, nodeName)
-  assertNodeNotDeclared(draft, nodeName)
   if (verb.startsWith('delete')) {
     if (existing !== undefined) draft.deleteService(existing)
     return none
@@ -84,7 +81,6 @@ export function runCheckOp(draft: CatalogDraft, { verb, check: input, index }: C
   verifyOp(draft, { verb, index }, { kind: 'Check', subject, key: checkKey(nodeName, id), existing })
   if (verb === 'get') return () => check(existing)
   assertNodeNotMirrored(draft.state, nodeName)
-  assertNodeNotDeclared(draft, nodeName)
   if (verb.startsWith('delete')) {
     if (existing !== undefined) draft.deleteCheck(existing)
     return none

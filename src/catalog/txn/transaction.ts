@@ -3,7 +3,9 @@ import { MusterError } from '../../lib/errors.js'
 import type { Condition, Revision } from '../../store/index.js'
 import { nodesWritten } from '../acl/authorize-registration.js'
 import type { CatalogReads, CatalogWrites, CatalogCommand, PlannedWrite } from '../api.js'
+import { assertNodeNotDeclared } from '../commands/declared/origin.js'
 import { CatalogDraft } from '../commands/draft.js'
+import type { DraftReads } from '../commands/kv/key-draft.js'
 import { WriteSet } from '../commands/write-set.js'
 import type { CapturedEntry } from '../kv/captured-entry.js'
 import { runCheckOp, runNodeOp, runServiceOp } from './catalog-verbs.js'
@@ -17,7 +19,7 @@ import type { CauseSource } from '../../model/changes.js'
 export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerbs.has(op.verb) : op.verb !== 'get')
 
 /** Returns the names of the nodes that an operation is about. */
-export function nodesOf(state: CatalogReads, op: TxnOp): readonly string[] {
+export function nodesOf(state: DraftReads, op: TxnOp): readonly string[] {
   if (op.kind === 'kv') return []
   if (op.kind === 'node') return nodesWritten(state, op.node)
   return [op.kind === 'service' ? op.node : (op.check.node ?? '')]
@@ -202,6 +204,12 @@ function* captureTrees(state: CatalogReads, ops: readonly TxnOp[], { maxBytes }:
 }
 
 function run(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
+  const after = runVerb(draft, op)
+  if (draft.size > 0) for (const node of nodesOf(draft.state, op)) assertNodeNotDeclared(draft, node)
+  return after
+}
+
+function runVerb(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
   switch (op.kind) {
     case 'kv':
       return runKvOp(draft, op)

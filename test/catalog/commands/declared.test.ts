@@ -67,6 +67,23 @@ void t.test('the API cannot change, lock or delete a declared key', async t => {
   t.equal(valueOf(data.key), 'file')
 })
 
+void t.test('a write that leaves a declared key or node as it is succeeds', async t => {
+  const { catalog } = await setup(t)
+  const data = kvData('app/a', 'file')
+  const node = nodeData({ node: 'rds', id: declaredNodeId('rds') })
+  await catalog.execute(declareKey(data.key))
+  await catalog.execute(declareNode(node.node))
+  const { revision } = catalog
+  t.equal(await outcomeOf(catalog, kvPut(data)), true)
+  t.equal(await outcomeOf(catalog, kvCas(data, catalog.kv.get(data.key)?.modified ?? 0)), true)
+  t.strictSame(await outcomeOf(catalog, register(node)), { writes: 0 })
+  t.strictSame(await outcomeOf(catalog, deregister({ node: node.node, serviceId: 'absent' })), { writes: 0 })
+  t.match(await runTransaction(catalog, [{ kind: 'node', verb: 'set', node, index: 0 }]), {
+    results: [{ kind: 'node' }],
+  })
+  t.equal(catalog.revision, revision)
+})
+
 void t.test('a write through the API loses against a concurrent declaration', async t => {
   const { catalog, valueOf } = await setup(t)
   await catalog.execute(publishDigest('kv', uuid('a'), 'digest'))

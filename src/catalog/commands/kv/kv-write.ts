@@ -22,11 +22,11 @@ export const plainPut = (state: DraftReads, data: KvData): readonly PlannedWrite
  */
 export function setKv(draft: KeyDraft, data: KvData): void {
   assertKeyNotMirrored(draft.state, data.key)
-  assertNotDeclared(draft, 'key', data.key)
   const lock = draft.state.locks.get(data.key)
   if (lock !== undefined) draft.requireUnchanged(lockKey(data.key), lock.modified)
   const lockIndex = lock?.lockIndex ?? 0
   if (lockIndex === 0 && isUnchanged(draft.state, data)) return
+  assertNotDeclared(draft, 'key', data.key)
   draft.put(kvKey(data.key), encodeKv(data))
   if (lock === undefined || lockIndex === 0) return
   if (lock.session === '') draft.delete(lockKey(data.key))
@@ -38,7 +38,7 @@ export function setKv(draft: KeyDraft, data: KvData): void {
  */
 export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
   // A client that retries on a mismatch would never learn that the key is read-only.
-  assertNotDeclared(draft, 'key', data.key)
+  if (!isUnchanged(draft.state, data)) assertNotDeclared(draft, 'key', data.key)
   if (!matchesIndex(draft, data.key, index)) return false
   setKv(draft, data)
   return true
