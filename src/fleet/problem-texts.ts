@@ -106,6 +106,7 @@ const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['file-held', 'is held back by an error in other settings'],
   ['removal-held', 'delays the removal of definitions'],
   ['empty-file', 'is empty'],
+  ['commented-out', 'has only comments'],
   ['empty-directory', 'has no config files'],
   ['skipped-file', 'is not read'],
   ['unreadable', 'cannot be read'],

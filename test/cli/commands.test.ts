@@ -13,7 +13,7 @@ t.test('muster validate exits with 0 on warnings, unless -strict is given', asyn
   const folder = temporaryDirectory(t, { without: {}, empty: { 'web.json': '// later' }, good: { 'web.json': '{}' } })
   for (const [name, code] of [
     ['without', 'empty-directory'],
-    ['empty', 'empty-file'],
+    ['empty', 'commented-out'],
   ] as const) {
     const lenient = await commandLine(['validate', path.join(folder, name)])
     t.equal(lenient.code, 0, name)

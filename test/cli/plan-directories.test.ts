@@ -92,6 +92,10 @@ t.test('an emptied file removes nothing, as on a running agent', async t => {
   })
 })
 
+t.test('a commented-out file removes its services, as a reload would', async t => {
+  t.match(await plan(t, { 'a.json': { service: web } }, { 'a.json': '// off' }), { out: /^- service web/m })
+})
+
 t.test('an invalid file in OLD is a warning, since the change may fix it', async t => {
   t.match(await plan(t, { 'a.json': '{' }, { 'a.json': { service: web } }), {
     code: 2,

@@ -28,7 +28,6 @@ t.test('a config file with only whitespace and comments counts as empty', t => {
 for (const [kind, text] of [
   ['0 bytes', ''],
   ['a space', ' '],
-  ['a comment', '// to be written\n'],
   ['a byte order mark', '\ufeff'],
 ] as const) {
   t.test(`replacing a config file's content with ${kind} removes no services or checks`, t => {
@@ -60,6 +59,40 @@ for (const [kind, text] of [
     t.end()
   })
 }
+
+for (const [name, text, comment] of [
+  ['a.json5', '{ service: { name: "web", port: 1 }, node_meta: { a: "b" } }', '//'],
+  ['a.hcl', 'service { name = "web" port = 1 } node_meta { a = "b" }', '#'],
+] as const)
+  t.test(`${name} declares nothing once a requested reload has found it commented out`, async t => {
+    const conf = openConf(t, { [name]: text })
+    const outcome = (load: ConfigLoad) => [services(load), load.settings?.nodeMeta, states(load), findings(load)]
+    const warning = [`${name}:1:1 warning commented-out`]
+    const retained = [['web:1'], { a: 'b' }, [`${name} last-good`], warning]
+    const removed = [[], {}, [`${name} applied`], warning]
+    conf.load()
+    conf.write(name, `${comment} ${text}`)
+    t.strictSame(outcome(conf.onEvent([name])), retained)
+    t.strictSame(outcome(conf.source.load({ cause: 'timer', now: 60_000 })), retained)
+    t.strictSame(outcome(conf.restart().start()), retained)
+    t.strictSame(outcome(conf.source.plan(60_000)), removed)
+    t.strictSame(outcome(conf.load()), removed)
+    t.strictSame(outcome(conf.source.load({ cause: 'timer', now: 61_000 })), removed)
+    t.strictSame(outcome(conf.restart().start()), removed)
+    conf.write(name, `${comment} another comment`)
+    t.strictSame(outcome(conf.onEvent([name], 62_000)), removed)
+  })
+
+t.test('a requested reload also applies the removals that a commented-out file has held', async t => {
+  for (const firstText of ['// later', '{']) {
+    const conf = openConf(t, { 'a.json': web(1) })
+    conf.load()
+    conf.write('a.json', {})
+    conf.write('b.json', firstText)
+    t.strictSame(services(conf.onEvent(['a.json', 'b.json'])), ['web:1'])
+    t.strictSame(services(conf.change({ 'b.json': '// later' })), [])
+  }
+})
 
 t.test('the settings of an emptied config file stay in force while other files change', t => {
   const conf = openConf(t, { 'agent.json': { node_name: 'kept' }, 'log.json': { log_level: 'WARN' } })

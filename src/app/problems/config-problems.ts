@@ -1,5 +1,5 @@
 import type { AgentApi } from '../../agent/index.js'
-import { fileAndLine } from '../../config/index.js'
+import { fileAndLine, isAboutBlankFile } from '../../config/index.js'
 import { ConfigFilter, diagnosticPermissions, overridePermission, visibleOverrides } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { orNone } from '../../lib/text/or-none.js'
@@ -29,7 +29,7 @@ export const configProblems =
           code: severity === 'error' ? 'config-error' : 'config-warning',
           subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
           cause: message,
-          kind: code === 'empty-file' && retained.has(at?.file ?? '') ? 'emptied-file' : code,
+          kind: isAboutBlankFile(code) && retained.has(at?.file ?? '') ? 'emptied-file' : code,
           remedy: hint ?? 'correct the file; "muster validate" shows the line',
           since,
           at,

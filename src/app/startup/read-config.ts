@@ -4,6 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import {
+  isAboutBlankFile,
   configPaths,
   ConfigSource,
   expandEnvFlag,
@@ -160,7 +161,7 @@ export class ConfigRejectedError extends MusterError {
  */
 const isClean = (load: ConfigLoad): boolean =>
   load.settings !== undefined
-  && load.diagnostics.every(({ severity, code }) => severity !== 'error' && code !== 'empty-file')
+  && load.diagnostics.every(({ severity, code }) => severity !== 'error' && !isAboutBlankFile(code))
 
 function configFormat(text: string | undefined): ConfigFormat | undefined {
   if (text === undefined || text === 'json' || text === 'hcl') return text

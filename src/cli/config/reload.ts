@@ -53,7 +53,7 @@ export const command: CliCommand = {
     if (!isApplied) {
       io.err(
         report.Outcome === 'partly'
-          ? `Reloaded in part (${changeSummary(report)}): files with errors keep their last valid version.\n`
+          ? `Reloaded in part (${changeSummary(report)}): files that are invalid or empty keep their last valid version.\n`
           : 'Nothing was reloaded: the running configuration is unchanged.\n',
       )
       return 1

@@ -1,10 +1,12 @@
 import type { MemoList } from '../../lib/data/memo-list.js'
 import { isFragment, type Disk } from '../disk/disk.js'
 import type { DiskFile } from '../disk/read-file.js'
+import { isCommentedOut } from '../read/content.js'
 import type { Computations } from './computations.js'
 import { currentFile, type CurrentFile } from './current-file.js'
 import { eventAt, isRecent, type DeploymentEvent, type Moment } from './deployment.js'
 import { settingsSourceOf, type Memory, type SettlingFile } from './memory.js'
+import type { Cause } from './occasion.js'
 
 /** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
@@ -33,7 +35,7 @@ interface Rename {
 }
 
 /** Finds what was saved, deleted and renamed, and which of these changes may be incomplete. */
-export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute: Computations): Changes {
+export function findChanges(memory: Memory, disk: Disk, cause: Cause, moment: Moment, compute: Computations): Changes {
   const fragments = disk.fragments.map(file => currentFile(file, memory.files))
   const onDisk = compute.currentFiles(disk, memory.files)
   const reread = onDisk.filter(isReread)
@@ -43,9 +45,12 @@ export function findChanges(memory: Memory, disk: Disk, moment: Moment, compute:
   const deleted = gone.filter(path => !memory.deletions.has(path))
   const { deletions, renames } = delayedDeletions(memory, gone, savedFiles, moment)
   const settling = settlingFiles(memory, saved, moment)
-  const mark = (one: CurrentFile): CurrentFile =>
-    settling.has(one.file.path) ? { ...one, settingsSource: settingsSourceOf(memory, one.file.path) } : one
-  const files = compute.list((settling.size === 0 ? onDisk.items : onDisk.items.map(mark)).concat(fragments))
+  const mark = (one: CurrentFile): CurrentFile => {
+    if (cause === 'reload' && isCommentedOut(one.file.content)) return { ...one, isTurnedOff: true }
+    return settling.has(one.file.path) ? { ...one, settingsSource: settingsSourceOf(memory, one.file.path) } : one
+  }
+  const mayMark = cause === 'reload' || settling.size > 0
+  const files = compute.list((mayMark ? onDisk.items.map(mark) : onDisk.items).concat(fragments))
   return { files, saved: savedFiles, gone, deleted, deletions, renames, settling }
 }
 

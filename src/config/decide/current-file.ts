@@ -6,6 +6,8 @@ import type { FileMemory, Memory } from './memory.js'
 export interface CurrentFile extends FileMemory {
   /** Whether the scan has read it again since the last load. */
   readonly isReread?: true
+  /** A requested reload has found it commented out, so it declares nothing from now on. */
+  readonly isTurnedOff?: true
   /** Only for a settling file: the content from which its settings come so far. */
   readonly settingsSource?: ConfigContent | undefined
 }

@@ -37,7 +37,7 @@ export function* deciding(memory: Memory, disk: Disk, occasion: Occasion, comput
   const moment = momentAt(now, cause !== 'start' && cause !== 'reload', memory.deployment)
 
   // 1. Changes: what was saved or deleted, and which of that may be incomplete.
-  const changes = findChanges(memory, disk, moment, compute)
+  const changes = findChanges(memory, disk, cause, moment, compute)
   yield
 
   // 2. Versions: a file that is invalid or blank runs its last valid version.

@@ -8,6 +8,8 @@ import { lacksKeys } from './settings/guards.js'
 /** Which version of a file runs. Later stages can only move `chosen` from the candidate to the last valid version. */
 export interface Choice extends FileMemory {
   readonly isReread: boolean
+  /** See {@link CurrentFile}. */
+  readonly isTurnedOff: boolean
   /** The version that runs if it is valid; see {@link candidateOf}. */
   readonly candidate: Contribution
   /** The same object as the candidate if both have the same content. */
@@ -24,23 +26,26 @@ export type Choices = MemoList<Choice>
 
 /** Chooses a file's candidate if it is valid on its own, and otherwise its last valid version. */
 export function chooseVersion(current: CurrentFile, contributionOf: ContributionOf): Choice {
-  const { file, running, stored, isReread = false } = current
+  const { file, running, stored, isReread = false, isTurnedOff = false } = current
   const candidate = contributionOf(candidateOf(current))
   const content = lastGoodOf(current)
   const lastGood = content === candidate.content ? candidate : content && contributionOf(content)
-  return { file, running, stored, isReread, candidate, lastGood, chosen: ifValid(candidate) ?? ifValid(lastGood) }
+  const chosen = ifValid(candidate) ?? ifValid(lastGood)
+  return { file, running, stored, isReread, isTurnedOff, candidate, lastGood, chosen }
 }
 
 /**
  * Returns a file's newest content, with two exceptions in which an earlier content stays. An HCL file that has lost a
- * setting may be incomplete, and settings apply together. A blank file may still be being written.
+ * setting may be incomplete, and settings apply together. A blank file may still be being written, unless a requested
+ * reload has found it commented out.
  */
 function candidateOf(current: CurrentFile): ConfigContent {
   const newest = current.file.content
   const lastGood = lastGoodOf(current)
   const { settingsSource } = current
   if (settingsSource !== undefined && lacksKeys(newest.settings, settingsSource.settings)) return settingsSource
-  return newest.blank && lastGood?.ok === true ? lastGood : newest
+  if (!newest.blank || current.isTurnedOff === true) return newest
+  return lastGood?.ok === true && !lastGood.blank ? lastGood : newest
 }
 
 /** Returns a version if it has no error of its own. */

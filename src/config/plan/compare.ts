@@ -130,7 +130,10 @@ function otherInputs(before: ConfigVersion, after: ConfigVersion): readonly [rea
   return [inputsOf(before, oldNamed), inputsOf(after, newNamed)]
 }
 
-/** An agent retains what an emptied file declared. While a file is invalid, anything may have moved into it. */
+/**
+ * An agent retains what an emptied file declared, but a reload removes what is commented out. While a file is invalid,
+ * anything may have moved into it.
+ */
 function isRetained(change: Change, before: ConfigVersion, after: ConfigVersion): boolean {
   if (change.op !== 'remove') return false
   const name = before.files.nameOf(change.before.origin.file)

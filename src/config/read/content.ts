@@ -125,13 +125,28 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
   })
 }
 
-/** A blank file declares nothing and removes nothing, because it may still be being written. */
+/** Whether a file has comments and nothing else. Unlike an empty file, it is no result of a failed write. */
+export const isCommentedOut = ({ blank, text }: Pick<ConfigContent, 'blank' | 'text'>): boolean =>
+  blank && text.trim() !== ''
+
+export const isAboutBlankFile = (code: string): boolean => code === 'empty-file' || code === 'commented-out'
+
+/** A blank file removes nothing by itself, because it may still be being written. */
 const emptyAt = (file: string, text: string): Diagnostic => ({
   severity: 'warning',
-  code: 'empty-file',
   at: { file, line: 1, column: 1 },
-  message: `the file ${text === '' ? 'is empty' : 'contains only whitespace and comments'}: it declares nothing, and what it declared before stays`,
-  hint: 'to remove its declarations, delete the file, add .disabled to its name, or write {} if it is JSON',
+  ...(isCommentedOut({ blank: true, text })
+    ? {
+        code: 'commented-out',
+        message:
+          'the file contains only whitespace and comments: it declares nothing, and what it declared before stays until a reload is requested',
+        hint: 'run "muster reload"; to end this warning, delete the file or add .disabled to its name',
+      }
+    : {
+        code: 'empty-file',
+        message: 'the file is empty: it declares nothing, and what it declared before stays',
+        hint: 'to remove its declarations, delete the file, add .disabled to its name, or write {} if it is JSON',
+      }),
 })
 
 type Locator = Pick<ConfigContent, 'locate' | 'name'>

@@ -131,3 +131,16 @@ void t.test('the first failure of a check is logged once, for a service and for 
   )
   t.equal(failures().length, 3)
 })
+
+void t.test('muster reload applies a commented-out file, and fails for an emptied one', async t => {
+  const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
+  const reloadWith = (text: string) => {
+    writeConf(path.join(agent.conf, 'web.json'), text)
+    return muster(['reload'], { agent })
+  }
+  const services = async (): Promise<unknown> => (await agent.api('/v1/agent/services')).json()
+  t.match(await reloadWith(''), { code: 1, err: /the file is empty/ })
+  t.match(await services(), { web: { Service: 'web' } })
+  t.match(await reloadWith('// { service: { name: "web" } }'), { code: 0, out: /- service web/ })
+  t.strictSame(await services(), {})
+})

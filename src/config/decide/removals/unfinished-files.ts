@@ -9,6 +9,8 @@ export function unfinishedFiles(before: UnfinishedFiles, choices: Choices, momen
     const known = before.get(path)
     if (isRejected(choice)) {
       files.set(path, { event: known?.isBlank === false ? known.event : eventAt(moment), isBlank: false, content })
+    } else if (choice.isTurnedOff) {
+      continue
     } else if (known !== undefined) {
       // An invalid file is blank or incomplete for a moment when it is overwritten, which does not fix it.
       files.set(path, known)

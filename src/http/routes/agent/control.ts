@@ -220,7 +220,12 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
   const filter = new ConfigFilter(caller, agent)
   const loaded = filter.reload(unfiltered)
   const unwritten = maskExpanded((await declarations?.settle(caller)) ?? [], agent.expansion.secrets)
-  const isIncomplete = loaded.outcome === 'applied' && unwritten.some(({ severity }) => severity === 'error')
+  // An empty file is only a warning, but the reload has not applied it if something still runs because of it.
+  const isHeldBack =
+    unfiltered.files.some(({ state }) => state === 'last-good')
+    || unfiltered.diagnostics.some(({ code }) => code === 'removal-held')
+  const isIncomplete =
+    loaded.outcome === 'applied' && (isHeldBack || unwritten.some(({ severity }) => severity === 'error'))
   const report = {
     ...loaded,
     diagnostics: [...loaded.diagnostics, ...unwritten, ...(unfiltered.isUnsynced ? [unsyncedWarning] : [])],
