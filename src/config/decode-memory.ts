@@ -58,9 +58,9 @@ function parseRecord(record: PreviousSettings, disk: Disk): InheritedSettings {
   }
 }
 
-/** A file that has not changed since it was stored has the same content object as on the disk. */
+/** A valid file that has not changed since it was stored has the same content object as on the disk. */
 function contentOf(file: ListedFile, text: string, disk: Disk): ConfigContent {
   const current = disk.byPath.get(file.path)
-  const isSame = current?.format === file.format && current.content.parsed && current.content.text === text
-  return isSame ? current.content : parseText(file, text, disk.process)
+  const isSame = current?.format === file.format && current.content.ok && current.content.text === text
+  return isSame ? current.content : parseText(file, text, disk.process, { isStored: true })
 }

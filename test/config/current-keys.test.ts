@@ -1,5 +1,5 @@
 import t from 'tap'
-import { findings, openConf } from './support.js'
+import { openConf } from './support.js'
 
 void t.test('config keys of current Consul releases are accepted, and the supported ones take effect', async t => {
   const rule = { name: 'r', auth_method: 'm', bind_type: 'templated-policy', bind_name: 'builtin/service' }
@@ -38,12 +38,9 @@ void t.test('config keys of current Consul releases are accepted, and the suppor
   t.match(JSON.stringify([...load.declared.access.values()]), '"bindVars":{"name":"web"}')
 })
 
-void t.test('an unknown consul_version is an error, and an unknown request_limits mode is a warning', async t => {
+void t.test('an unknown consul_version is an error', async t => {
   const found = (content: object) => openConf(t, { 'agent.json': content }).load()
   t.match(found({ consul_version: '1.15' }).diagnostics, [{ severity: 'error', message: /consul_version/ }])
-  const load = found({ limits: { request_limits: { mode: 'strict' } } })
-  t.match(load.diagnostics, [{ severity: 'warning' }], findings(load).join())
-  t.match(load.settings, { consulVersion: '1.10', limits: { requestLimits: { mode: 'disabled' } } })
 })
 
 void t.test('keys of Consul 2 have no effect, but one that restricts the key exchange is rejected', async t => {

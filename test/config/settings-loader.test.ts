@@ -21,7 +21,7 @@ void t.test(
   'an error in other settings does not delay a revocation, and one in acl.declared revokes nothing',
   async t => {
     const declare = (...names: readonly string[]) => ({
-      acl: { enabled: true, declared: { policies: names.map(name => ({ name, rules: 'unknown = "read"' })) } },
+      acl: { enabled: true, declared: { policies: names.map(name => ({ name, rules: 'peering = "read"' })) } },
     })
     const namesAfter = (files: Readonly<Record<string, unknown>>) => {
       const conf = openConf(t, { 'acl.json': declare('a', 'b') })

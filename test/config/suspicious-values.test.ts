@@ -11,8 +11,10 @@ type Env = Readonly<Record<string, string>>
 const diagnosticsOf = (config: unknown, expandFrom?: Env): readonly Diagnostic[] =>
   validateText('a.json', JSON.stringify(config), 'json', expandFrom && { expandFrom }).diagnostics
 
+const isAboutForm = (code: string): boolean => code === 'suspicious-value' || code === 'unusable-value'
+
 const warningsOf = (config: unknown, expandFrom?: Env): readonly string[] =>
-  diagnosticsOf(config, expandFrom).flatMap(({ code, message }) => (code === 'suspicious-value' ? message : []))
+  diagnosticsOf(config, expandFrom).flatMap(({ code, message }) => (isAboutForm(code) ? message : []))
 
 /** The key, the value, a part of the warning, and the value after following the hint. */
 const suspicious: readonly (readonly [string, unknown, string, unknown])[] = [
@@ -84,21 +86,25 @@ const suspicious: readonly (readonly [string, unknown, string, unknown])[] = [
   ['dns_config.service_ttl', { '*-db': '5s' }, 'only at the end', { 'web-*': '5s' }],
 ]
 
-t.test('a value that will not do what was meant gets one warning, and following its hint removes it', t => {
+t.test('a value that will not do what was meant gets one diagnostic, and following its hint removes it', t => {
   for (const [key, value, problem, corrected] of suspicious) {
     const label = `${key}: ${JSON.stringify(value)}`
     const before = diagnosticsOf(configWith(key, value))
     const after = diagnosticsOf(configWith(key, corrected))
     const hasProblem = warningsOf(configWith(key, value)).map(message => message.includes(problem))
     t.strictSame(hasProblem, [true], label)
-    t.strictSame(before.filter(({ severity }) => severity === 'error').map(diagnosticLine), [], label)
-    const others = before.map(({ code }) => code).filter(code => code !== 'suspicious-value')
+    t.strictSame(
+      before.filter(({ severity, code }) => severity === 'error' && !isAboutForm(code)).map(diagnosticLine),
+      [],
+      label,
+    )
+    const others = before.map(({ code }) => code).filter(code => !isAboutForm(code))
     t.strictSame(after.filter(({ code }) => !others.includes(code)).map(diagnosticLine), [], label)
   }
   t.end()
 })
 
-t.test('a DNS name as the key of a setting by service gets a warning with the key to use', t => {
+t.test('a DNS name as the key of a setting by service gets an error with the key to use', t => {
   const settings = { service_ttl: '5s', prefer: 'node', prefer_min_instances: 2, serve_critical: true, weighted: true }
   for (const [name, hint] of [
     ['web.service.consul', 'write "web"'],
@@ -113,7 +119,7 @@ t.test('a DNS name as the key of a setting by service gets a warning with the ke
       const found = diagnosticsOf({ dns_config: { [setting]: { [name]: value, 'web-*': value } } })
       t.strictSame(
         found.map(one => [one.severity, one.hint]),
-        [['warning', hint]],
+        [['error', hint]],
         `${setting}: ${name}`,
       )
     }
@@ -196,10 +202,10 @@ t.test('with -config-expand-env, only a variable that is not expanded gets the w
   t.end()
 })
 
-t.test('a warning quotes no part of the value', t => {
+t.test('a diagnostic quotes no part of the value', t => {
   for (const directory of ['s3://AKIA:hunter2@backups/', 's3://backups/?signature=hunter2', '~/${SECRET}']) {
     const diagnostics = diagnosticsOf({ snapshots: { directory } }, { SECRET: 'hunter2' })
-    t.match(diagnostics, [{ code: 'suspicious-value', key: 'snapshots.directory' }])
+    t.match(diagnostics, [{ code: 'unusable-value', key: 'snapshots.directory' }])
     t.notMatch(JSON.stringify(diagnostics), /hunter2|backups/)
   }
   t.end()
@@ -207,15 +213,15 @@ t.test('a warning quotes no part of the value', t => {
 
 t.test('an agent starts with suspicious values in files and flags, and uses them as written', t => {
   const flags = ['-log-file=~/log/', '-retry-join-wan=exec=$HOME/servers']
-  const load = openConf(t, { 'a.json': { snapshots: { directory: 's3://backups' } } }, flags).load()
+  const load = openConf(t, { 'a.json': { pid_file: '~/pid' } }, flags).load()
   t.strictSame(findings(load), [
     'warning suspicious-value',
     'warning suspicious-value',
-    'a.json:1:27 warning suspicious-value',
+    'a.json:1:13 warning suspicious-value',
   ])
   t.match(load.diagnostics, [{ message: /^-retry-join-wan: / }, { message: /^-log-file: "log_file" starts with "~"/ }])
   t.ok(load.mayStart)
-  t.equal(load.settings?.snapshots.directory, 's3://backups')
+  t.equal(load.settings?.pidFile, '~/pid')
   t.end()
 })
 

@@ -34,7 +34,7 @@ const strings = [
 /** Values of the key's type. Some of them are invalid for the key. */
 function valuesFor({ kind, types, values, item }: KeyNode): readonly unknown[] {
   if (item !== undefined) return valuesFor(item).map(one => (kind === 'list' ? [one] : { other: one }))
-  if (types.includes('object')) return [{ zone: 'a' }]
+  if (types.includes('object')) return [{ region: 'eu', zone: 'a' }]
   if (types.includes('boolean')) return [true, false]
   return values ?? (types.includes('string') ? strings : [3, 20_000, 2 ** 30])
 }

@@ -63,7 +63,7 @@ t.test('every string setting has a form in value-forms.ts, or is listed in this 
 /** Whether a value gets a diagnostic about its form. */
 const isReported = (key: string, value: unknown): boolean =>
   validateText('a.json', JSON.stringify(configWith(key, value)), 'json').diagnostics.some(({ code }) =>
-    /^(?:suspicious-value|dns-address|bad-(?:address|cidr|domain|url|value))$/.test(code),
+    /^(?:(?:suspicious|unusable)-value|dns-address|bad-(?:address|cidr|domain|url|value))$/.test(code),
   )
 
 t.test('a setting without a form reports a URL, a home directory, a wildcard and a variable by itself', t => {
@@ -77,7 +77,7 @@ t.test('every setting with a form reports a variable that is not expanded', t =>
   for (const [key, node] of stringSettings()) {
     const form = formOf(node)
     // A watch's handler always runs in a shell.
-    if (form === undefined || key === 'watches.*.handler') continue
+    if (form === undefined || form === 'locality' || key === 'watches.*.handler') continue
     t.ok(isReported(key, form === 'args' || form === 'command' ? ['${NAME}', 'a'] : '${NAME}'), key)
   }
   t.end()

@@ -11,7 +11,7 @@ how files are merged. ${durations}
 A *live* setting takes effect as soon as its file changes, like services, checks and watches. For a *restart* setting, the agent reports the change and uses the
 previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](consul.md).
 
-Paths, prefixes and addresses are used as written. A URL, a \`~\` or a wildcard in the wrong place gets a [warning](suspicious-values.md).`
+Paths, prefixes and addresses are used as written. A URL, a \`~\` or a wildcard in the wrong place gets a [warning or an error](suspicious-values.md).`
 
 const declarationsIntroduction = `# Services, checks and watches
 

@@ -3,7 +3,7 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
 import { defaultPort } from '../../model/catalog/ports.js'
-import { validLocality } from './locality-warning.js'
+import { validLocality } from '../read/locality.js'
 import { definitionFields } from '../../model/catalog/service-fields.js'
 
 type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>

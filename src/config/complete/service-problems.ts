@@ -7,7 +7,6 @@ import { isWildcard } from './build-service.js'
 import type { ProblemCollector } from './problem.js'
 import { tagsProblem } from '../../model/catalog/entry-limits.js'
 import { portsProblem } from '../../model/catalog/ports.js'
-import { localityWarning } from './locality-warning.js'
 import { possibleTags } from './tag-checks.js'
 import { optionFields } from '../../model/catalog/service-fields.js'
 
@@ -34,8 +33,6 @@ export function validateService(written: WrittenService, problems: ProblemCollec
   }
   validateWeights(written, problems)
   if (written.ports !== undefined) validatePorts(written, problems)
-  const ignored = localityWarning(written.locality)
-  if (ignored !== undefined) problems.warning(['locality'], 'bad-value', ignored)
   const excess = tagsProblem(
     possibleTags(written),
     (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1),

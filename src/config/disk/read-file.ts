@@ -96,8 +96,13 @@ export function withCurrentReferences(file: DiskFile, parser: Parser): DiskFile 
 }
 
 /** Also records the secrets in the text. */
-export function parseText({ path, format }: ListedFile, text: string, { expansion, secrets }: Parser): ConfigContent {
-  const content = readContent(path, text, format, expansion)
+export function parseText(
+  { path, format }: ListedFile,
+  text: string,
+  { expansion, secrets }: Parser,
+  { isStored = false } = {},
+): ConfigContent {
+  const content = readContent(path, text, format, expansion, { isStored })
   for (const key of keysIn(content.settings)) secrets.addKey(key)
   return content
 }

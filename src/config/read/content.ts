@@ -11,6 +11,7 @@ import { listedEntries } from './listed-entries.js'
 import { normalize } from './normalize.js'
 import { schemaDiagnostics } from './schema-diagnostics.js'
 import { parseDocument, type ConfigFormat, type Document } from './syntax/index.js'
+import { unusableValue } from './unusable-value.js'
 import type { Diagnostic, Origin } from '../types.js'
 import { readRules, unknownKeywordWarnings } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
@@ -66,8 +67,17 @@ const nothing: readonly never[] = Object.freeze([])
 const noInvalidParts: ReadonlySet<string> = new Set()
 const orNothing = <Item>(list: readonly Item[]): readonly Item[] => (list.length === 0 ? nothing : list)
 
-/** Parses a file, normalizes its keys, optionally expands its references, and validates it. Never throws. */
-export function readContent(file: string, text: string, format: ConfigFormat, expansion?: Expansion): ConfigContent {
+/**
+ * Parses a file, normalizes its keys, optionally expands its references, and validates it. Never throws.
+ * @param isStored whether the text is a last valid version; see {@link unusableValue}
+ */
+export function readContent(
+  file: string,
+  text: string,
+  format: ConfigFormat,
+  expansion?: Expansion,
+  { isStored = false } = {},
+): ConfigContent {
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)
   const { document } = parsed
@@ -82,15 +92,12 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
   const invalid = schema.findings
     .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
     .map(finding => (expansion ? finding : withFlagHint(finding, value)))
-  const suspicious = formDiagnostics(value, expansion && normalized)
+  const suspicious = formDiagnostics(value, expansion && normalized).filter(
+    ({ code }) => !isStored || code !== unusableValue,
+  )
   const missingFlag = expansion ? nothing : missingFlagFindings(text)
-  const { shown: findings, hidden } = applyDisplayLimit([
-    ...missingFlag,
-    ...invalid,
-    ...spelling,
-    ...notes.findings,
-    ...suspicious,
-  ])
+  const all = [...missingFlag, ...invalid, ...spelling, ...notes.findings, ...suspicious]
+  const { shown: findings, hidden } = applyDisplayLimit(all)
   const invalidParts = new Set([
     ...schema.invalidParts,
     ...[...spelling, ...suspicious].filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),

@@ -1,40 +1,58 @@
 import { hasJoinSecret } from '../../model/acl/join-string.js'
 import { withoutReferences } from './expand.js'
 import { rulesByForm, socket, type FormRule } from './form-rules.js'
+import { invalidLocality } from './locality.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { dotted, valueAt, type Path } from './keys.js'
+import { unusableValue } from './unusable-value.js'
 import { formValues, type FormValue } from './value-forms.js'
 
 /** Longer values are skipped, which bounds the time that the patterns take. */
 const maxLength = 1024
 
 /**
- * Warns about the paths, prefixes and addresses of a normalized config that will not do what their author meant, and
+ * Reports the paths, prefixes and addresses of a normalized config that will not do what their author meant, and
  * rejects a join token in their place. Only the text of a value counts, so the result is the same on every machine.
  * @param unexpanded the same config before its references were expanded, if they were
  */
 export function formDiagnostics(config: object, unexpanded?: object): readonly KeyDiagnostic[] {
   return formValues(config).flatMap(found =>
-    partsOf(found).flatMap(({ path, text, rules = rulesByForm[found.form] }) => {
-      if (hasJoinSecret(text)) return [misplacedJoinToken(path)]
-      if (text.length > maxLength) return []
-      const matching = rules.filter(({ pattern, isVariable }) => {
-        if (!pattern.test(text)) return false
-        const written = isVariable ? valueAt(unexpanded, path) : undefined
-        return typeof written !== 'string' || pattern.test(withoutReferences(written))
-      })
-      const final = matching.find(({ isFinal }) => isFinal)
-      return (final === undefined ? matching : [final]).map(({ problem, hint }): KeyDiagnostic => ({
-        path,
-        pointsAt: 'value',
-        severity: 'warning',
-        code: 'suspicious-value',
-        message: `"${dotted(path)}" ${problem}`,
-        hint,
-      }))
-    }),
+    found.form === 'locality' ? localityDiagnostics(found) : textDiagnostics(found, unexpanded),
   )
 }
+
+function localityDiagnostics({ path, value }: FormValue): readonly KeyDiagnostic[] {
+  const problem = invalidLocality(value)
+  return problem === undefined ? [] : [{ path, pointsAt: 'value', severity: 'error', ...problem }]
+}
+
+function textDiagnostics(found: FormValue, unexpanded: object | undefined): readonly KeyDiagnostic[] {
+  return partsOf(found).flatMap(({ path, text, rules = rulesByForm[found.form] }) => {
+    if (hasJoinSecret(text)) return [misplacedJoinToken(path)]
+    if (text.length > maxLength) return []
+    const matching = rules.filter(({ pattern, isVariable }) => {
+      if (!pattern.test(text)) return false
+      const written = isVariable ? valueAt(unexpanded, path) : undefined
+      return typeof written !== 'string' || pattern.test(withoutReferences(written))
+    })
+    const final = matching.find(({ isFinal }) => isFinal)
+    const isError = failsSilently(found)
+    return (final === undefined ? matching : [final]).map(({ problem, hint }): KeyDiagnostic => ({
+      path,
+      pointsAt: 'value',
+      severity: isError ? 'error' : 'warning',
+      code: isError ? unusableValue : 'suspicious-value',
+      message: `"${dotted(path)}" ${problem}`,
+      hint,
+    }))
+  })
+}
+
+/** Whether a wrong value would match nothing, or have files written elsewhere, while the feature seems to work. */
+const failsSilently = ({ form, path }: FormValue): boolean =>
+  ['endpointPrefix', 'keyPrefix', 'watchedPrefix'].includes(form)
+  || path[0] === 'snapshots'
+  || (path[0] === 'templates' && path.at(-1) === 'destination')
 
 /** The agent would show such a value, also to callers without a token. */
 const misplacedJoinToken = (path: Path): KeyDiagnostic => ({

@@ -165,6 +165,7 @@ export const rulesByForm: Readonly<Record<ValueForm, readonly FormRule[]>> = {
   dockerHost: url,
   host: [notAHost, hostWildcard, ...placeholders],
   address: [],
+  locality: [],
   // A certificate may be issued for a name with a wildcard.
   serverName: [notAHost, ...placeholders],
   hostPort,

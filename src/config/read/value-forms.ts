@@ -63,6 +63,8 @@ const keysByForm = {
   watchedPrefix: ['watches.*.prefix'],
   namePrefix: ['prepared_queries.*.name', 'store.etcd.prefix'],
   metricsPrefix: ['telemetry.metrics_prefix'],
+  /** The locality of the node may be spread over several files, so it is validated once they are merged. */
+  locality: ['service.locality'],
 } as const
 
 export type ValueForm = keyof typeof keysByForm

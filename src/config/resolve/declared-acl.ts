@@ -12,7 +12,7 @@ import {
   readTemplatedPolicy,
   serviceIdentityError,
   templatedPolicyError,
-  unknownKeywordWarnings,
+  unknownKeywords,
   variablesOf,
   type DeclaredAclObject,
   type DeclaredAuthMethod,
@@ -27,6 +27,7 @@ import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { joinScopeError } from '../../model/acl/join-scope.js'
 import type { WrittenConfig } from '../../generated/types.js'
+import { unusableValue } from '../read/unusable-value.js'
 import { quote } from '../read/key-diagnostic.js'
 import { isSecondary, type Settings } from '../settings.js'
 import type { Declared, DeclaredAccessEntry } from '../types.js'
@@ -116,8 +117,12 @@ class AclResolver {
     const where = 'in these rules: '
     const validate = (): void => {
       readRules(rules)
-      for (const message of unknownKeywordWarnings(rules))
-        this.#reader.report(`${key}.rules`, { severity: 'warning', code: 'unknown-rule', message: where + message })
+      for (const { message, isMisspelled } of unknownKeywords(rules))
+        this.#reader.report(`${key}.rules`, {
+          severity: isMisspelled ? 'error' : 'warning',
+          code: isMisspelled ? unusableValue : 'unknown-rule',
+          message: where + message,
+        })
     }
     this.#tryValidate(`${key}.rules`, 'bad-rules', validate, where)
     this.#add({ kind: 'policy', name, description, rules, datacenters }, key)

@@ -1,16 +1,16 @@
 import { quote } from '../read/key-diagnostic.js'
+import { unusableValue } from '../read/unusable-value.js'
 import type { SettingsReader } from './settings-reader.js'
 
 /**
- * Warns about a key that is a DNS name, such as `web.service.consul`. A lookup names its service in one label, so such
- * a key never matches. Returns whether it warned.
+ * Rejects a key that is a DNS name, such as `web.service.consul`. A lookup names its service in one label, so such
+ * a key never matches. Returns whether it did.
  */
 export function reportDnsName(reader: SettingsReader, setting: string, name: string, domain: string): boolean {
   if (!name.includes('.')) return false
   const service = serviceIn(name.toLowerCase(), domain)
   reader.report(`${setting}.${name}`, {
-    severity: 'warning',
-    code: 'suspicious-value',
+    code: unusableValue,
     message: `${quote(name)} in ${quote(setting)} matches no lookup: a key is a service's name without a tag or a domain`,
     hint: service === undefined ? 'write the name of a service, such as "web"' : `write ${quote(service)}`,
   })

@@ -2,6 +2,7 @@ import { isIP, isIPv6 } from 'node:net'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { isServeCritical, serveCriticalValues, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { quote } from '../read/key-diagnostic.js'
+import { unusableValue } from '../read/unusable-value.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
@@ -21,8 +22,7 @@ export function resolveDns(
   for (const [name] of serviceTtl) {
     if (reportDnsName(reader, key('service_ttl'), name, domain) || !name.slice(0, -1).includes('*')) continue
     reader.report(key(`service_ttl.${name}`), {
-      severity: 'warning',
-      code: 'suspicious-value',
+      code: unusableValue,
       message: `${quote(name)} in "dns_config.service_ttl" matches no service: "*" is a wildcard only at the end`,
       hint: 'write a name or a prefix, such as "web", "web-*" or "*"',
     })

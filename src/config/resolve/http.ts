@@ -1,5 +1,6 @@
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
+import { unusableValue } from '../read/unusable-value.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
 import type { SettingsReader } from './settings-reader.js'
@@ -99,17 +100,15 @@ const isPrivate = ({ http, https }: Settings['addresses']): boolean =>
 
 const limitModes = ['disabled', 'permissive', 'enforcing'] as const
 
-/** An unknown mode is only a warning, since earlier releases accepted any. */
 export function resolveRequestLimits(reader: SettingsReader): Settings['limits']['requestLimits'] {
   const key = (name: string): string => `limits.request_limits.${name}`
   const written = reader.text(key('mode'))
   const mode = limitModes.find(known => known === written)
   if (mode === undefined) {
     reader.report(key('mode'), {
-      severity: 'warning',
-      code: 'bad-value',
-      message: `${quote(written)} is not a mode of "request_limits"; requests are not limited`,
-      hint: `write ${alternatives(limitModes)}`,
+      code: unusableValue,
+      message: `${quote(written)} is not a mode of "request_limits"`,
+      hint: `write ${alternatives(limitModes)}; to leave requests unlimited, write mode: "disabled"`,
     })
   }
   return {

@@ -7,7 +7,7 @@ import { isUuid } from '../../lib/text/uuid.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
-import { localityWarning, validLocality } from '../complete/locality-warning.js'
+import { invalidLocality, validLocality } from '../read/locality.js'
 
 type Identity = Pick<
   Settings,
@@ -101,8 +101,8 @@ function nodeId(reader: SettingsReader): string {
 
 function locality(reader: SettingsReader): Settings['locality'] {
   const written = reader.written('locality')
-  const message = localityWarning(written)
-  if (message !== undefined) reader.report('locality', { severity: 'warning', code: 'bad-value', message })
+  const problem = invalidLocality(written)
+  if (problem !== undefined) reader.report('locality', problem)
   return validLocality(written) ?? { region: '', zone: '' }
 }
 

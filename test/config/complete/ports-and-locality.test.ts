@@ -47,10 +47,9 @@ t.test('an invalid "ports" list of a service is an error in a config file and in
   }
 })
 
-t.test('an invalid service locality is rejected by the API, and ignored with a warning in a config file', async t => {
+t.test('an invalid service locality is rejected by the API, and ignored in a stored config file', async t => {
   t.throws(() => serviceFromApi({ Name: 'web', Locality: { Zone: 'a' } }, limits), /zone cannot be set without region/)
   for (const locality of [{ zone: 'a' }, { regoin: 'eu' }, { region: 7 }]) {
-    t.match(problems({ locality }), [/^warning locality: .*; the locality is ignored$/])
     t.equal(completeService({ name: 'web', locality }, limits).definition?.locality, undefined)
   }
 })

@@ -2,6 +2,7 @@
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import type { Disk } from '../../disk/disk.js'
 import type { ConfigContent } from '../../read/content.js'
+import { unusableValue } from '../../read/unusable-value.js'
 import { hasJoined } from '../../resolve/enrollment.js'
 import { insecurePortCode } from '../../resolve/open-ports.js'
 import { SettingsReader } from '../../resolve/settings-reader.js'
@@ -55,8 +56,9 @@ export function inheritSettings(
     ...changedKeys(fieldsOf(inherited.exposure ?? exposure), exposure),
   ]
   if (changed.length > 0) return { errors: [unsafeToStart(changed)] }
-  const { settings, access } = resolveOn(disk, merged)
-  return { running: settings && { settings, liveSettings: settings, merged, access, atStart: merged.value } }
+  const { unvalidated: settings, access, diagnostics } = resolveOn(disk, merged)
+  if (diagnostics.some(({ severity, code }) => severity === 'error' && code !== unusableValue)) return {}
+  return { running: { settings, liveSettings: settings, merged, access, atStart: merged.value } }
 }
 
 /** Returns the content of each valid file, and the previous content of each invalid one. */
