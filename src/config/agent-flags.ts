@@ -125,7 +125,11 @@ export const agentFlags: readonly AgentFlag[] = [
     help: 'HCL settings that override all other sources. Repeatable',
   },
   { name: 'dev', type: 'bool', help: 'Development mode: keep all state in memory' },
-  { name: 'dry-run', type: 'bool', help: 'Start nothing, and exit with 1 if the configuration would prevent a start' },
+  {
+    name: 'dry-run',
+    type: 'bool',
+    help: 'Start nothing, and exit with 1 if the agent would not start, or has an unusable value',
+  },
   boolFlag(
     'insecure',
     'insecure',

@@ -55,3 +55,4 @@ export type { AddressChoice, NamedAddress } from './resolve/interface-address.js
 export { readRevisionFiles, revisionFileName, type RevisionFile } from './read/revision-file.js'
 export * from './plan/deploy/index.js'
 export { isAboutBlankFile } from './read/content.js'
+export { unusableValue } from './read/unusable-value.js'

@@ -3,7 +3,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { fileOfError, isDiskFailure, writeRemedy } from '../../lib/fs/failed-writes.js'
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
-import { report, type Settings } from '../../config/index.js'
+import { report, unusableValue, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
 import { assertKeyUsable } from '../cluster/keyring-file.js'
@@ -49,9 +49,13 @@ async function dryRun(flags: ParsedFlags, io: DaemonIo): Promise<number> {
   const config = tryReadConfig(flags, new EarlyLog(), io)
   if (config === undefined) return 1
   await config.persistence.discard()
+  // An agent starts with such a value if it has stored it, but then applies no edit of its file.
+  const diagnostics = config.initial.load.diagnostics.filter(({ code }) => code === unusableValue)
+  if (diagnostics.length > 0)
+    io.err(report('text', { diagnostics, files: config.initial.load.files.map(file => file.path) }))
   try {
     assertKeyUsable(config.settings)
-    return 0
+    return diagnostics.length > 0 ? 1 : 0
   } catch (error) {
     printError(error, io)
     return 1

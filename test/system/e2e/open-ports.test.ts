@@ -33,6 +33,8 @@ $ dig +short @10.41.0.1 -p 8600 n1.node.consul
 10.41.0.1
 $ ${agent} -dry-run -insecure && muster ready -quiet && echo undisturbed
 undisturbed
+$ echo '{ snapshots: { directory: "s3://backups" } }' > conf/typo.json5; ${agent} -dry-run -insecure 2> err || grep -c unusable-value err
+1
 `),
     ],
   }),
