@@ -79,6 +79,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'exec': [
     ['-wait=50ms', '-wait-repl=1ms', 'true'],
     ['session:write n1', 'key:write _rexec/*', 'event:write _rexec'],
+    /no node acknowledged/,
   ],
   'event': [['-name=deploy'], [agentRead, 'event:write deploy']],
   'monitor': [['-log-level=x'], [agentRead], /[Uu]nknown log level/],

@@ -185,5 +185,5 @@ t.test('a server that ignores the parameters does not pass a deployment', async 
     server.close().closeAllConnections()
   })
   const result = await commandLine(['status', '-revision=aaa', '-wait=2m'], server.address() as AddressInfo)
-  t.match(result, { code: 1, err: /upgrade the servers/ })
+  t.match(result, { code: 1, err: /cannot show the status of the fleet/ })
 })
