@@ -44,7 +44,8 @@ export function buildTagChecks(
     if (kind === undefined) return []
     validateUse(check, kind, tagProblems)
     const identity = { id: `service:${service}:tag:${tag}`, name: check.name ?? tag, serviceId: service, token: '' }
-    const built = buildCheck(check, kind, { ...identity, isTopLevel: false }, limits)
+    const usual = buildCheck(check, kind, { ...identity, isTopLevel: false }, limits)
+    const built = check.timeout === undefined ? withinInterval(usual) : usual
     if (!problems.hasErrors) validateTimeout(tag, built, tagProblems)
     return [{ tag, check: built }]
   })
@@ -72,6 +73,11 @@ function validateUse(check: WrittenCheck, kind: KindName, problems: ProblemColle
   for (const key of healthKeys)
     if ((check[key] ?? '') !== '')
       problems.error([key], 'bad-value', `the check of a tag has no ${key}`, `remove ${key}`)
+}
+
+function withinInterval(check: CheckDefinition): CheckDefinition {
+  const { kind } = check
+  return 'interval' in kind ? { ...check, kind: { ...kind, timeout: Math.min(kind.timeout, kind.interval) } } : check
 }
 
 /** A primary that hangs keeps its tag until the check times out, while its successor gains it within an interval. */

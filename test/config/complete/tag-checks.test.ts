@@ -34,12 +34,17 @@ t.test('invalid tags_from_checks of a service are errors in a config file and in
 t.test('a check in tags_from_checks whose timeout exceeds its interval gets a warning', async t => {
   const complete = (more: object) =>
     completeService({ name: 'db', tags_from_checks: { primary: { ...tcp, ...more } } }, limits)
-  t.match(complete({}), {
+  t.match(complete({ timeout: '10s' }), {
     definition: { name: 'db' },
     problems: [{ severity: 'warning', message: 'until the timeout of 10s', hint: 'set "timeout" to "1s" or less' }],
   })
   t.equal(complete({ timeout: '2s' }).problems.length, 1)
-  for (const more of [{ timeout: '1s' }, { interval: '10s' }]) t.strictSame(complete(more).problems, [])
+  t.match(
+    complete({}),
+    { definition: { tagChecks: [{ check: { kind: { timeout: 1000 } } }] } },
+    'the default is capped',
+  )
+  for (const more of [{}, { timeout: '1s' }, { interval: '10s' }]) t.strictSame(complete(more).problems, [])
 })
 
 t.test('the tags in tags_from_checks count towards the maximum number of tags of a service', async t => {
