@@ -1,4 +1,5 @@
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
+import { unusableValue } from '../read/unusable-value.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
@@ -41,4 +42,15 @@ function tokenPersistence(reader: SettingsReader): Settings['acl']['tokenPersist
   const key = 'acl.enable_token_persistence'
   if (reader.written(key) === undefined) return 'on-request'
   return reader.flag(key) ? 'all' : 'none'
+}
+
+/** The text of a reference is no secret: it is in the repository, and easy to guess. */
+export function rejectUnexpandedTokens(reader: SettingsReader): void {
+  for (const [name, secret] of Object.entries(reader.map('acl.tokens')))
+    if (/\$\{.*\}|\{\{.*\}\}/.test(secret))
+      reader.report(`acl.tokens.${name}`, {
+        code: unusableValue,
+        message: `"acl.tokens.${name}" has a reference that was not expanded, so its text would be the secret`,
+        hint: 'write the secret itself, or start the agent with -config-expand-env',
+      })
 }

@@ -2,7 +2,7 @@ import type { Merged } from '../combine/merge.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import type { Declared, Diagnostic } from '../types.js'
 import type { InterfaceAddress } from './interface-address.js'
-import { resolveAcl } from './acl.js'
+import { rejectUnexpandedTokens, resolveAcl } from './acl.js'
 import { resolveAddresses } from './addresses.js'
 import { resolveCache, resolveCluster } from './cluster.js'
 import { resolveDeclaredAcl } from './declared-acl.js'
@@ -120,8 +120,9 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
   // Only an agent knows its flags and its data directory, where the key, the ACLs or the consent may be.
-  const portErrors =
-    environment.history === undefined ? [] : insecurePortErrors(settings, hasKey, key => reader.locationOf(key))
+  const isAgent = environment.history !== undefined
+  if (isAgent) rejectUnexpandedTokens(reader)
+  const portErrors = isAgent ? insecurePortErrors(settings, hasKey, key => reader.locationOf(key)) : []
   const diagnostics = [...written.diagnostics, ...reader.diagnostics, ...portErrors]
   const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {

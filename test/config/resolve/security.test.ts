@@ -2,6 +2,7 @@ import t from 'tap'
 import { validateText } from '../../../src/config/index.js'
 import { readEncryptionKey } from '../../../src/lib/tls/encryption-key.js'
 import { testKeys } from '../../support/identity.js'
+import { openConf } from '../support.js'
 
 const encrypt = testKeys.one
 const { joinKey } = readEncryptionKey(encrypt)
@@ -32,5 +33,17 @@ void t.test("the mirror's address may not contain credentials, and the error doe
     const text = found({ ...server, mirror: { address: `http://${credentials}@consul.example:8500` } })
     t.match(text, /^bad-address/m, credentials)
     t.notMatch(text, /hunter2/)
+  }
+})
+
+void t.test('an agent does not use an unexpanded reference as a token', async t => {
+  const history = () => ({ etcd: false, role: undefined })
+  for (const secret of ['${TOKEN}', '{{ vault_token }}']) {
+    const config = { acl: { enabled: true, tokens: { initial_management: secret } } }
+    t.match(openConf(t, { 'acl.json': config }, [], { history }).load(), {
+      mayStart: false,
+      diagnostics: [{ code: 'unusable-value', hint: /-config-expand-env/ }],
+    })
+    t.equal(found(config), '', 'validate does not know the flags of the agent')
   }
 })
