@@ -3,8 +3,9 @@ import t from 'tap'
 import { createCheckRunner, kinds } from '../../src/checks/index.js'
 import { findMismatch } from '../../src/checks/kinds/http/compare-response.js'
 import { expectationsOf } from '../../src/checks/kinds/http/expect-schema.js'
+import { maskedOutput } from '../../src/checks/masked-output.js'
 import { PolledChecks } from '../../src/checks/polled-checks.js'
-import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { noSecrets, SecretValues } from '../../src/lib/text/secret-values.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { listening } from '../support/listening.js'
 import { context, definition, plainTls, someTcp } from './definition.js'
@@ -102,4 +103,27 @@ void t.test('the secrets of URLs and headers are masked before an output is repo
     http: 'GET http://127.0.0.1/health?page=status&api_key=<hidden> says: <hidden> <hidden>',
     ttl: 'curl http://127.0.0.1/health?page=status&api_key=<hidden> failed',
   })
+})
+
+void t.test('a key without a secret name is masked by its place or its look, and ordinary parts stay', t => {
+  const key = 'Zq7wXy3kLm9Pd2Rt5v'
+  const maskedIn = (url: string, output: string, header = {}) =>
+    maskedOutput(
+      definition({ ...someTcp(1000), type: 'http', url, method: 'GET', header, body: '', disableRedirects: false }),
+      output,
+      noSecrets,
+    )
+  for (const [url, expected] of [
+    ['http://sk_live_word@api/ping', 'http://<hidden>@api/ping'],
+    ['http://sk_live_word:@api/ping', 'http://<hidden>:@api/ping'],
+    [`http://api/weather?q=London&appid=${key}`, 'http://api/weather?q=London&appid=<hidden>'],
+    [`http://api/run?code=a/${key}==`, 'http://api/run?code=<hidden>'],
+    [`http://api/v3/${key}/health`, 'http://api/v3/<hidden>/health'],
+    ['http://api/ping/3f2a9c1e-7b4d-4e8a-9c55-d10b6e2f8a47', 'http://api/ping/<hidden>'],
+    ['http://web-01-production.example/readinessprobecheck/web-01-production?since=1799213770658000', undefined],
+  ] as const)
+    t.equal(maskedIn(url, url), expected ?? url)
+  const header = { 'X-Tenant': ['open sesame'], 'Accept': ['application/json'] }
+  t.equal(maskedIn('http://api/', 'got open sesame as application/json', header), 'got <hidden> as application/json')
+  t.end()
 })
