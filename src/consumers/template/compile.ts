@@ -11,6 +11,7 @@ import {
 } from '../../lib/go-template/index.js'
 import { decodeText } from '../../lib/text/decode-text.js'
 import { readBytes } from './file-poller.js'
+import { keyFunctions } from './functions/catalog.js'
 import type { RenderContext } from './functions/context.js'
 import { templateFunctions, unsupportedFunctions } from './functions/index.js'
 
@@ -18,6 +19,8 @@ export interface Compiled {
   /** The template's text, as a byte string. */
   readonly bytes: string
   readonly template: GoTemplate<RenderContext>
+  /** Whether any branch reads the KV store, even one that no render has taken yet. */
+  readonly readsKeys: boolean
 }
 
 const compile = createCompiler(templateFunctions)
@@ -47,7 +50,9 @@ export function compileBytes(definition: TemplateDefinition, bytes: string): Com
   const { source, leftDelimiter, rightDelimiter, functionDenylist } = definition
   // An interrupted write leaves an empty file, which must not empty the destination.
   if (bytes === '') return new TemplateError(`the source ${source} is empty`, 'write {{ "" }} for an empty destination')
+  let readsKeys = false
   const checkFunction = (name: string): void => {
+    readsKeys ||= Object.hasOwn(keyFunctions, name)
     if (functionDenylist.some(glob => matchesGlob(name, glob))) fail(`the function ${name} is in function_denylist`)
     if (unsupportedFunctions.test(name))
       fail(
@@ -60,7 +65,7 @@ export function compileBytes(definition: TemplateDefinition, bytes: string): Com
       { name: source === '' ? 'contents' : source, bytes },
       { leftDelimiter, rightDelimiter, checkFunction },
     )
-    return { bytes, template }
+    return { bytes, template, readsKeys }
   } catch (error) {
     if (error instanceof TemplateError) return error
     throw error

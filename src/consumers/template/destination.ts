@@ -9,7 +9,6 @@ import { inheritsPermissions, makePrivate } from '../../lib/fs/private-files.js'
 import { renameOver } from '../../lib/fs/rename-over.js'
 import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
-import type { DataRead } from '../../model/consumers/templates.js'
 import { writeHint } from './privilege-hint.js'
 
 /** The modes of a new file without `perms`, before the umask. Keys often hold secrets. */
@@ -70,7 +69,7 @@ export class TemplateDestination {
   }
 
   /** Writes the staged file and returns true, unless the destination already has this content. */
-  async stage(content: Buffer, reads: readonly DataRead[] = []): Promise<boolean> {
+  async stage(content: Buffer, readsKeys = false): Promise<boolean> {
     const { mode, user, group, createsDirectories } = this.#definition
     const isPrivate = mode !== undefined && (mode & othersMayRead) === 0
     const old = await statDestination(this.#file)
@@ -88,7 +87,7 @@ export class TemplateDestination {
       await fs.mkdir(path.dirname(this.#file), { recursive: true, mode: 0o755 })
     await this.discard()
     const exactMode = mode ?? old?.mode
-    const newMode = reads.some(({ resource }) => resource === 'key') ? newModes.withKeys : newModes.withoutKeys
+    const newMode = readsKeys ? newModes.withKeys : newModes.withoutKeys
     // Exclusive creation does not follow a link that another user has planted.
     const handle = await fs.open(this.staged, 'wx', exactMode === undefined ? newMode : 0o600)
     try {

@@ -42,8 +42,8 @@ export class OutputWriter {
   }
 
   /** Resolves to undefined once the destination has this output. */
-  async write(output: Buffer, reads: readonly DataRead[]): Promise<RenderFailure | undefined> {
-    const failure = await this.#replace(output, reads).catch(async (error: unknown) => {
+  async write(output: Buffer, reads: readonly DataRead[], readsKeys: boolean): Promise<RenderFailure | undefined> {
+    const failure = await this.#replace(output, reads, readsKeys).catch(async (error: unknown) => {
       const message = unguarded(`cannot write the file: ${await this.#destination.explain(error)}`)
       return { message, isTransient: false }
     })
@@ -51,10 +51,10 @@ export class OutputWriter {
     return failure
   }
 
-  async #replace(output: Buffer, reads: readonly DataRead[]): Promise<RenderFailure | undefined> {
+  async #replace(output: Buffer, reads: readonly DataRead[], readsKeys: boolean): Promise<RenderFailure | undefined> {
     const { disk, status } = this.#deps
     const destination = this.#destination
-    const differs = await disk.add(() => destination.stage(output, reads))
+    const differs = await disk.add(() => destination.stage(output, readsKeys))
     const failure = differs ? await this.#check(reads) : undefined
     if (failure !== undefined) return failure
     this.reads = reads

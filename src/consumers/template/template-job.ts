@@ -238,7 +238,7 @@ export class TemplateJob {
     const blocked = this.#blockedByAcls(rendering)
     this.#isBlocked = blocked !== undefined
     if (blocked !== undefined) return blocked
-    const writing = this.#writer.write(output, rendering.reads)
+    const writing = this.#writer.write(output, rendering.reads, this.#source.compiled?.readsKeys === true)
     this.#writing = writing
     const failure = await writing
     this.#writing = undefined

@@ -75,20 +75,19 @@ void t.test('the staged file is private from its creation, before it gets the mo
 })
 
 void t.test('a new file honors the umask, and others may not read it if it has keys', async t => {
-  const key = [{ resource: 'key', name: 'db/password' }] as const
   const previous = process.umask(0)
   t.teardown(() => process.umask(previous))
-  for (const [umask, reads, mode, expected] of [
-    [0o022, [{ resource: 'service' }], undefined, 0o644],
-    [0o022, key, undefined, 0o640],
-    [0o077, key, undefined, 0o600],
-    [0o077, [], undefined, 0o600],
-    [0o077, key, 0o644, 0o644],
+  for (const [umask, readsKeys, mode, expected] of [
+    [0o022, false, undefined, 0o644],
+    [0o022, true, undefined, 0o640],
+    [0o077, true, undefined, 0o600],
+    [0o077, false, undefined, 0o600],
+    [0o077, true, 0o644, 0o644],
   ] as const) {
     const { file, destination } = open(t, 0o600, { mode })
     fs.rmSync(file)
     process.umask(umask)
-    await destination.stage(Buffer.from('new'), reads)
+    await destination.stage(Buffer.from('new'), readsKeys)
     await destination.commit()
     t.equal(fs.statSync(file).mode & 0o777, expected)
   }

@@ -102,6 +102,18 @@ t.test('a template whose validation command fails leaves the previous output fil
   t.equal(fs.statSync(rig.path(name)).mode & 0o777, 0o640)
 })
 
+t.test('others may not read a new file whose template reads keys only in a branch that it has not taken', async t => {
+  const previous = process.umask(0o022)
+  t.teardown(() => process.umask(previous))
+  const rig = new Rig(t)
+  rig.declare({ keys: { contents: 'a{{if false}}{{key "password"}}{{end}}' }, plain: { contents: 'a' } })
+  await Promise.all([rig.holds('keys', 'a'), rig.holds('plain', 'a')])
+  t.strictSame(
+    ['keys', 'plain'].map(name => fs.statSync(rig.path(name)).mode & 0o777),
+    [0o640, 0o644],
+  )
+})
+
 t.test('a template preserves the mode of its existing output file, and replaces only regular files', async t => {
   const rig = new Rig(t)
   fs.writeFileSync(rig.path('out'), '', { mode: 0o600 })

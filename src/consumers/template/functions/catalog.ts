@@ -86,6 +86,22 @@ const keyOrDefault = fixed([aString, aString], (call: RenderCall, key, fallback)
   return value === '' ? fallback : value
 })
 
+/** The functions that read the KV store. */
+export const keyFunctions: Functions<RenderContext> = {
+  key: fixed([aString], (call, key) => {
+    const value = keyValue(call, key)
+    if (value === null) call.context.waitFor(keyQuery(key))
+    return value ?? ''
+  }),
+  keyExists: fixed([aString], (call, key) => typeof keyValue(call, key) === 'string'),
+  keyOrDefault,
+  key_or_default: keyOrDefault,
+  ls: pairs(isChild, false),
+  safeLs: pairs(isChild, true),
+  tree: pairs(isLeaf, false),
+  safeTree: pairs(isLeaf, true),
+}
+
 /** The functions that read the catalog and the KV store. */
 export const catalogFunctions: Functions<RenderContext> = {
   service: variadic(aString, [0], service),
@@ -110,16 +126,5 @@ export const catalogFunctions: Functions<RenderContext> = {
     if (instances === undefined) call.context.waitFor(query)
     return instances ?? instanceList([])
   }),
-  key: fixed([aString], (call, key) => {
-    const value = keyValue(call, key)
-    if (value === null) call.context.waitFor(keyQuery(key))
-    return value ?? ''
-  }),
-  keyExists: fixed([aString], (call, key) => typeof keyValue(call, key) === 'string'),
-  keyOrDefault,
-  key_or_default: keyOrDefault,
-  ls: pairs(isChild, false),
-  safeLs: pairs(isChild, true),
-  tree: pairs(isLeaf, false),
-  safeTree: pairs(isLeaf, true),
+  ...keyFunctions,
 }
