@@ -10,7 +10,7 @@ import type { DeclaredTemplates } from './consumers/declared-templates.js'
 import type { StartConfig } from './startup/read-config.js'
 import type { MoveFailures } from './roles/move-failures.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
-import { addressFamilyProblems } from './problems/address-problems.js'
+import { addressFamilyProblems, closedPortProblems } from './problems/address-problems.js'
 import { certificateProblems } from './problems/certificate-problems.js'
 import { advisoryProblems, aliasProblems, lateCheckProblems, retainedCheckProblems } from './problems/check-problems.js'
 import { configProblems, overrideProblems } from './problems/config-problems.js'
@@ -51,6 +51,7 @@ export function agentProblems(deps: AgentProblemsDeps, components: AgentComponen
     configProblems(agent, usesConfiguredKey, () => pendingKeyRemedy(agent.configuredSettings ?? settings)),
     overrideProblems(agent),
     addressProblems,
+    () => closedPortProblems(settings, () => role.membership.members()),
     certificateProblems(certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),
     syncLagProblems(agent),

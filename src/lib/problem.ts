@@ -7,6 +7,7 @@ export const problemSeverities = {
   'not-listening': 'error',
   'address-lost': 'error',
   'address-family': 'error',
+  'cluster-port-closed': 'error',
   'certificate-expiring': 'warning',
   'certificate-expired': 'error',
   'certificate-not-yet-valid': 'error',

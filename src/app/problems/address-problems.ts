@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import type { Member } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import type { Problem } from '../../lib/problem.js'
@@ -41,4 +42,26 @@ export function addressFamilyProblems(
         ? 'enable IPv6 or advertise an IPv4 address, and restart the agent'
         : 'set bind_addr, and serf_lan and serf_wan if you use them, to "::" or to an address of that family, and restart the agent',
     }))
+}
+
+/** Reports the members on other machines of a single server whose cluster port listens only on loopback. */
+export function closedPortProblems(
+  { engine, nodeName, cluster }: Pick<Settings, 'engine' | 'nodeName'> & Pick<AddressSettings, 'cluster'>,
+  members: () => readonly Pick<Member, 'name' | 'address' | 'status'>[],
+): readonly Problem[] {
+  if (engine !== 'lmdb' || !isLoopback(cluster.lanBind)) return []
+  const remote = members().find(
+    ({ name, address, status }) => name !== nodeName && status !== 'left' && !isLoopback(address),
+  )
+  if (remote === undefined) return []
+  return [
+    {
+      code: 'cluster-port-closed',
+      subject: cluster.lanBind,
+      cause: `the cluster port listens only on ${cluster.lanBind}, so members such as ${remote.name} cannot reach this server`,
+      remedy:
+        'set bind_addr: "0.0.0.0", and either "encrypt" on all agents or MUSTER_INSECURE=1, and restart the agent; '
+        + 'if those members are gone, run "muster force-leave NODE"',
+    },
+  ]
 }

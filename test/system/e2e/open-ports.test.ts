@@ -74,6 +74,22 @@ $ muster members | grep -c server
   }),
 )
 
+t.test('a single server that has lost its consent names the members that no longer reach it', t => {
+  const problems = `curl -s 127.0.0.1:8500/v1/agent/problems | grep -o 'members such as c' || echo none`
+  return runBlocks(t, {
+    before: `${before}\nip address add 10.41.0.2/24 dev lan`,
+    blocks: [
+      script(`${agent} -advertise=10.41.0.1 -insecure > log 2>&1 &
+server=$!
+muster agent -node=c -data-dir=c -insecure -bind=10.41.0.2 -serf-lan-port=9301 -client=127.0.0.2 -retry-join=10.41.0.1:8301 -retry-interval=1s > c.log 2>&1 &
+muster ready -wait=60s -http-addr=127.0.0.2:8500`),
+      session(`$ ${problems}\nnone\n`),
+      script(`kill $server; wait $server || true\n${agent} -advertise=10.41.0.1 > log 2>&1 &\nmuster ready -wait=60s`),
+      session(`$ ${problems}\nmembers such as c\n`),
+    ],
+  })
+})
+
 for (const acl of ['enabled = false', 'enabled = true'])
   t.test(`a client agent that denies serves no other machine while its server has ACLs with ${acl}`, t => {
     const codeOf = (request: string) => `curl -s -o /dev/null -w '%{http_code}\\n' ${request}`
