@@ -133,7 +133,7 @@ function portNotes(configurations: readonly Configuration[]): readonly string[] 
       settings === undefined ? [] : insecurePortErrors(settings, settings.encryption.encrypt !== '', () => undefined),
   }))
   return mergeDiagnostics(all).map(
-    error => `an agent with only these settings does not start: ${diagnosticText(error)}`,
+    error => `unless the agent gets its protection or consent elsewhere, it does not start: ${diagnosticText(error)}`,
   )
 }
 

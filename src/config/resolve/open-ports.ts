@@ -104,16 +104,18 @@ export function insecurePortErrors(
 
 function protectionHint(kind: UnprotectedPort['kind'], settings: PortSettings, hasKey: boolean): string {
   const acls = 'Set acl: { enabled: true, default_policy: "deny" }'
-  if (kind === 'HTTP') return `${acls}.`
+  if (kind === 'HTTP') return `${acls}, and create the tokens that docs/acls.md describes.`
   if (kind === 'HTTPS') return `${acls}, or require client certificates with verify_incoming_https: true.`
   if (settings.autoEncrypt.allowTls) return `${acls}, so that auto_encrypt.allow_tls requires a token.`
   if (hasKey) return 'Raft is not encrypted: remove encrypt_verify_outgoing: false.'
-  const key = 'Set encrypt: "KEY" on all agents, with one key from "muster keygen".'
+  const key =
+    'Set encrypt: "KEY" on all agents, with one key from "muster keygen"; '
+    + 'a running cluster needs the three rounds in docs/encryption.md.'
   if (!settings.server) return `${key} To enroll with a join token instead, set join_token_file: "FILE".`
   return isSingleServer(settings) ? `${key} If no other agent joins this one, set bind_addr: "127.0.0.1".` : key
 }
 
-const initHint = 'Or start the agent on loopback first, and let "muster init" secure it.'
+const initHint = 'Or start the agent on loopback first, without this setting, and let "muster init" secure it.'
 
 const canInit = (settings: PortSettings, hasKey: boolean): boolean =>
   settings.engine === 'lmdb' && !settings.acl.enabled && !hasKey

@@ -14,7 +14,7 @@ import { MusterError } from '../../lib/errors.js'
 export const cannotInit = (message: string, hint: string): MusterError =>
   new MusterError('INIT_REJECTED', message, { status: 409, hint })
 
-const byHandHint = 'to secure it in place, follow the chapter "Security" of the manual'
+const byHandHint = 'to secure it in place, follow docs/security.md'
 const addMachinesHint = 'with ACLs and encryption, "muster join-token create" adds machines to it'
 
 interface RunningAgent {
@@ -38,7 +38,7 @@ export function assertIsUnsecuredAndAlone({ settings, isEncrypted, hasPersistedT
   if (settings.acl.enabled || isEncrypted)
     throw cannotInit(
       `this agent already has ${settings.acl.enabled ? 'ACLs' : 'an encryption key'}, which "muster init" did not set up`,
-      `to complete that, see "Set up a cluster by hand" in the chapter "Security" of the manual; ${addMachinesHint}`,
+      `${byHandHint}; ${addMachinesHint}`,
     )
   if (hasPersistedToken)
     throw cannotInit(
