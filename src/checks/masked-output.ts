@@ -11,7 +11,7 @@ const secretsByKind = new WeakMap<CheckDefinition['kind'], SecretMask | undefine
 const url = /:\/\/(?:(?<user>[^\s"/:@]*)(?::(?<password>[^\s"/]*))?@)?[^\s"/?]*(?<rest>[^\s"\\]*)/g
 const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i
 
-const looksRandom = (text: string): boolean =>
+const seemsRandom = (text: string): boolean =>
   uuid.test(text) || (text.match(/[a-z\d]{16,}/gi) ?? []).some(word => /\d/.test(word) && /\D/.test(word))
 
 /** APIs also take their key as the user name, in the path, or under an ordinary name such as `code`. */
@@ -19,7 +19,7 @@ const urlSecrets = (text: string): readonly string[] =>
   [...text.matchAll(url)].flatMap(({ groups: { user = '', password = '', rest = '' } = {} }) => {
     const [path = '', ...query] = rest.split(/[?&]/)
     const parts = [user, ...path.split('/'), ...query.map(pair => pair.replace(/^[^=]*=(?=[^=])/, ''))]
-    return [password || user, ...parts.filter(looksRandom)]
+    return [password || user, ...parts.filter(seemsRandom)]
   })
 
 const headerSecrets = (kind: CheckDefinition['kind']): readonly string[] =>

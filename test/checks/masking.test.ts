@@ -105,7 +105,7 @@ void t.test('the secrets of URLs and headers are masked before an output is repo
   })
 })
 
-void t.test('a key without a secret name is masked by its place or its look, and ordinary parts stay', t => {
+void t.test('a key without a secret name is masked by its position or its form, and ordinary parts stay', t => {
   const key = 'Zq7wXy3kLm9Pd2Rt5v'
   const maskedIn = (url: string, output: string, header = {}) =>
     maskedOutput(

@@ -13,7 +13,7 @@ import {
   type KeyIdentity,
 } from '../../lib/tls/index.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
-import { openKeyring } from './keyring-file.js'
+import { openKeyring } from '../startup/keyring-file.js'
 
 export interface Identities {
   /** Used on the cluster ports. */

@@ -7,8 +7,8 @@ import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { ClusterDeps } from './deps.js'
 import type { Identities } from './identity.js'
-import type { KeyRecord } from './key-record.js'
-import { updateKeyRecord } from './keyring-file.js'
+import type { KeyRecord } from '../startup/key-record.js'
+import { updateKeyRecord } from '../startup/keyring-file.js'
 
 type KeyUseDeps = Pick<ClusterDeps, 'settings' | 'nodeId' | 'clock' | 'log' | 'closers'> & {
   readonly identities: Identities

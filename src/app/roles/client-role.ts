@@ -17,7 +17,7 @@ import {
 } from '../../cluster/index.js'
 import { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { savedJoinAddresses } from '../startup/role-file.js'
-import { withKeyringOverride } from '../cluster/keyring-file.js'
+import { withKeyringOverride } from '../startup/keyring-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'

@@ -1,5 +1,5 @@
 import { openAutoJoin } from '../cluster/auto-join.js'
-import { removeForeignKeyring } from '../cluster/keyring-file.js'
+import { removeForeignKeyring } from '../startup/keyring-file.js'
 import { replaceIdentity } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import type { StartConfig } from '../startup/read-config.js'

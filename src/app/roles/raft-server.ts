@@ -9,7 +9,7 @@ import { revertToSingleServer, type RevertDeps } from './revert-to-single-server
 import type { RoleDeps } from './role.js'
 import { divergedDataProblems, etcdProcessProblems, peerProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
-import { withKeyringOverride } from '../cluster/keyring-file.js'
+import { withKeyringOverride } from '../startup/keyring-file.js'
 import { initFileIn } from '../../setup/index.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'

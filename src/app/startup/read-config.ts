@@ -42,8 +42,7 @@ export interface StartConfig extends AgentConfig {
  * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
 export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): StartConfig {
-  const flags =
-    parseBool(process.env.MUSTER_INSECURE ?? '') === true ? withDefaults(given, { insecure: 'true' }) : given
+  const flags = withConsentVariable(given)
   const format = configFormat(flagValue(flags, 'config-format'))
   const paths = configPaths(flags)
   const at = clock.now()
@@ -76,8 +75,7 @@ export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): 
   const { source, bufferedLastGood, load } = restored ?? first
   const settings = settingsToStartWith(load)
   const { dataDir } = settings
-  const persistsNothing = isDev || dataDir === '' || flagIsSet(flags, 'dry-run')
-  const persistence = restored?.persistence ?? (persistsNothing ? noPersistence() : openDataDir(dataDir, clock, log))
+  const persistence = restored?.persistence ?? openPersistence(dataDir, flags, clock, log)
   persistence.setNodeName(settings.nodeName)
   return {
     source,
@@ -103,6 +101,14 @@ export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): 
     },
   }
 }
+
+const withConsentVariable = (flags: ParsedFlags): ParsedFlags =>
+  parseBool(process.env.MUSTER_INSECURE ?? '') === true ? withDefaults(flags, { insecure: 'true' }) : flags
+
+const openPersistence = (dataDir: string, flags: ParsedFlags, clock: Clock, log: Logger): Persistence =>
+  dataDir === '' || flagIsSet(flags, 'dev') || flagIsSet(flags, 'dry-run')
+    ? noPersistence()
+    : openDataDir(dataDir, clock, log)
 
 function settingsToStartWith(load: ConfigLoad): Settings {
   if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { withKeyringOverride } from '../../../src/app/cluster/keyring-file.js'
+import { withKeyringOverride } from '../../../src/app/startup/keyring-file.js'
 import { readinessProblems } from '../../../src/app/problems/server-problems.js'
 import type { FormationState } from '../../../src/cluster/bootstrap/types.js'
 import {

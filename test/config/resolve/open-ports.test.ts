@@ -80,12 +80,12 @@ t.test('an agent starts only if its ports beyond loopback need a credential, or 
 })
 
 t.test('-dev and encrypt_verify_incoming are consent', async t => {
-  t.same(agentWith(t, api, { flags: ['-dev'] }).load().settings?.insecurePorts, ['0.0.0.0:8500'])
+  t.strictSame(agentWith(t, api, { flags: ['-dev'] }).load().settings?.insecurePorts, ['0.0.0.0:8500'])
   const { settings } = agentWith(t, { ...client, encrypt_verify_incoming: false }).load()
-  t.same(settings?.insecurePorts, ['0.0.0.0:8301'])
+  t.strictSame(settings?.insecurePorts, ['0.0.0.0:8301'])
 })
 
-t.test('only a single server without ACLs or a key is told about "muster init"', async t => {
+t.test('only a single server without ACLs or a key gets the hint about "muster init"', async t => {
   const hintFor = (config: object) => agentWith(t, config).load().diagnostics[0]?.hint
   t.match(hintFor(api), /start the agent on loopback first.*muster init/)
   for (const config of [server, client, { ...api, acl: { enabled: true } }, { ...api, encrypt }])
@@ -104,7 +104,12 @@ t.test('a reload rejects an unprotected port, and the next start does not fall b
 
 t.test('a single server with an advertise_addr opens its cluster ports only with a key or consent', async t => {
   const bindOf = (config: object) => agentWith(t, { advertise_addr: '10.0.0.1', ...config }).load().settings?.bindAddr
-  t.same([{}, { acl }, { encrypt }, { insecure: true }].map(bindOf), ['127.0.0.1', '127.0.0.1', '0.0.0.0', '0.0.0.0'])
+  t.strictSame([{}, { acl }, { encrypt }, { insecure: true }].map(bindOf), [
+    '127.0.0.1',
+    '127.0.0.1',
+    '0.0.0.0',
+    '0.0.0.0',
+  ])
 })
 
 t.test('a single server advertises the address at which other machines reach its DNS', async t => {

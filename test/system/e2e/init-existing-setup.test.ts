@@ -48,7 +48,7 @@ t.test('it completes a set-up whose file exists, whether or not the agent has re
   ),
 )
 
-t.test('it keeps its secrets out of git, survives a second network, and does not bring back a replaced token', t =>
+t.test('it hides its secrets from git, survives a second network, and does not bring back a replaced token', t =>
   onMachine(
     t,
     script('git init -q && start && init'),

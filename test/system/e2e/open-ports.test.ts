@@ -11,7 +11,7 @@ ip link add lan type veth peer name other && ip link set other up && ip link set
 ip address add 10.41.0.1/24 dev lan`
 const agent = 'muster agent -node=n1 -config-dir=conf -data-dir=data'
 
-t.test('an agent opens an unprotected port only with consent, and then says so', t =>
+t.test('an agent opens an unprotected port only with consent, and then reports it', t =>
   runBlocks(t, {
     before: `${before}\necho '{ client_addr: "0.0.0.0" }' > conf/agent.json5`,
     blocks: [

@@ -126,7 +126,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
     )
   })
 
-  await t.test('an upgrade does not restart the agent into an error, and says why', async t => {
+  await t.test('an upgrade does not restart the agent into an error, and reports why', async t => {
     const before = await property(machine, 'MainPID')
     machine.write('/etc/muster/open.json5', '{ addresses: { http: "0.0.0.0" } }')
     t.match(await machine.sh(`dpkg --install ${deb}`), { code: 0, err: /insecure-port.*was not restarted/s })

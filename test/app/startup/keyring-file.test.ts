@@ -7,7 +7,7 @@ import {
   pendingKeyRemedy,
   removeForeignKeyring,
   updateKeyRecord,
-} from '../../../src/app/cluster/keyring-file.js'
+} from '../../../src/app/startup/keyring-file.js'
 import { readEncryptionKey } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { assertPrivateMode } from '../../support/file-mode.js'

@@ -9,7 +9,7 @@ import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
 import { readEnrollment } from '../../setup/index.js'
-import { keyringPath } from '../startup/data-dir.js'
+import { keyringPath } from './data-dir.js'
 import { keyDecision, persistKeyRecord, readKeyRecord, type KeyRecord } from './key-record.js'
 
 type KeySettings = Pick<Settings, 'dataDir' | 'encryption'>
