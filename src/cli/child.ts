@@ -44,7 +44,7 @@ export interface ChildOptions {
   readonly supervision?: 'process' | 'group'
   /** If a signal ends the child, as SIGPIPE may end a shell, the rest of its process group is terminated too. */
   readonly endsGroup?: boolean
-  /** Kills the child and its process group if this process exits first, for whatever reason. */
+  /** Kills the child and its session if this process exits first, for whatever reason, or if a signal ends the child. */
   readonly endsWithParent?: boolean
 }
 
@@ -84,6 +84,7 @@ export function startChild(argv: readonly string[], options: ChildOptions): Chil
       if (endsGroup && reachesGroup && exit.type === 'signal') signals.terminateOrphans()
       // A shell exits at once on the signal, but its children may still run.
       if (reachesGroup && (supervision === undefined || exit.type === 'signal')) await signals.waitForGroup()
+      if (grouped && (signals.wasTerminated || exit.type === 'signal')) await watchdog?.kill()
       return exit
     })
     .finally(() => {

@@ -4,6 +4,7 @@ import net, { type AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { startAgent } from '../support/agent-process.js'
+import { needs } from '../support/needs.js'
 import { hasExited } from '../support/processes.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
@@ -148,3 +149,14 @@ t.test('after SIGKILL of muster lock, its program and the descendants end too', 
   holder.child.kill('SIGKILL')
   await until('the grandchild process has exited', () => hasExited(pid))
 })
+
+for (const signal of ['SIGTERM', 'SIGKILL'] as const)
+  t.test(`after ${signal} of muster lock, a descendant in another process group ends too`, needs('Linux'), async t => {
+    const script = `timeout 600 sh -c 'echo "begun $$"; exec sleep 600'; true`
+    const holder = startCommand(t, agent, 'lock', `jobs/${signal}`, script)
+    await until('the program runs', () => /begun \d+\n/.test(holder.out()), timeoutMs)
+    const pid = Number(/begun (\d+)/.exec(holder.out())?.[1])
+    t.notOk(hasExited(pid))
+    holder.child.kill(signal)
+    await until('the descendant has exited', () => hasExited(pid))
+  })

@@ -37,6 +37,7 @@ t.test('muster lock runs its child while it holds the lock, then removes its key
   const rejected: readonly [readonly string[], string][] = [
     [[], 'Key prefix and child command must be specified'],
     [['jobs/a'], 'Key prefix and child command must be specified'],
+    [['jobs/a', ''], 'Key prefix and child command must be specified'],
     [['-n=2', '/', 'true'], 'The key prefix must not be empty with -n'],
     [['-n=0', 'jobs/a', 'true'], 'Lock holder limit must be positive, found -n=0'],
     [['-timeout=soon', 'jobs/a', 'true'], '-timeout: "soon" is not a duration'],

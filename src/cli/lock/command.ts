@@ -71,7 +71,7 @@ export const command: CliCommand = {
   runsProgram: true,
   async run(flags, io) {
     const [path, ...argv] = flags.positional
-    if (path === undefined || argv.length === 0)
+    if (path === undefined || argv.join('').trim() === '')
       throw new MusterError('USAGE', 'Key prefix and child command must be specified')
     if (argv[0]?.startsWith('-') === true)
       throw new MusterError('USAGE', `options go before the prefix: ${argv[0].replace(/=.*/s, '')} is not a program`)
