@@ -12,6 +12,8 @@ export interface InitialToken {
   readonly removed?: string
   /** The accessor IDs of the tokens of its earlier values, oldest first. */
   readonly replaced?: readonly string[]
+  /** The hashes of those values. */
+  readonly earlier?: readonly string[]
 }
 
 /** A token or join token that had been deleted, and that a restore has brought back. */
@@ -32,6 +34,7 @@ export const { encode: encodeInitialToken, decode: decodeInitialToken } = entryC
     hash: required('string'),
     removed: { shape: 'string' },
     replaced: { shape: 'strings' },
+    earlier: { shape: 'strings' },
   }),
 )
 

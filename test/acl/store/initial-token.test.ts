@@ -86,6 +86,17 @@ t.test('a value that is taken back retains its token', async t => {
   t.strictSame(valid(old, next), [true, false])
 })
 
+t.test('a revoked token returns only once all servers have its value again', async t => {
+  const { catalog, old, next, s1, s2, addServer, valid } = await openCluster(t, 2)
+  for (const server of [s1, s2]) await server.start(next)
+  await (await addServer()).start(old)
+  await s1.start(old)
+  await run(catalog, initializeAcls({ now, initial: { ...ids(), secret: old } }))
+  t.strictSame(valid(old, next), [false, true])
+  await s2.start(old)
+  t.strictSame(valid(old, next), [true, false])
+})
+
 t.test('the previous token stays if the new one is limited or expires', async t => {
   const { catalog, old, next, s1, valid } = await openCluster(t)
   for (const request of [{}, { ...management, expirationTtl: hours(1) }]) {

@@ -9,6 +9,7 @@ import { noValue } from '../../../catalog/fields.js'
 import { aclBootstrapKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+import { lacksInitialToken } from './initial-token-need.js'
 import { policyWrites } from './policy.js'
 import { assertFreeId, putToken, type TokenIds } from './token-writes.js'
 
@@ -64,7 +65,7 @@ export const initializeAcls =
       putBuiltinPolicies(draft, state)
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
       const mayCreate = !onlyToBootstrap || !state.aclBootstrap.has('done')
-      if (initial !== undefined && mayCreate && state.tokens.withSecret(initial.secret) === undefined) {
+      if (initial !== undefined && mayCreate && lacksInitialToken(state, initial.secret)) {
         putToken(draft, initialManagementToken(initial, consul, now))
         if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
       }

@@ -9,6 +9,7 @@ import { aclTokenKey, initialTokenKey } from '../../../catalog/keys.js'
 import type { ConsulVersion } from '../../../consul-version.js'
 import { anonymousAccessor } from '../../../model/acl/access.js'
 import { initialManagementToken } from './bootstrap.js'
+import { lacksInitialToken, serverIds } from './initial-token-need.js'
 import { putToken, removeToken } from './token-writes.js'
 
 /** Replaced tokens stay on record after their deletion, since a restore can bring them back. This bounds the record. */
@@ -39,19 +40,22 @@ export const publishInitialToken =
       if (stored?.hash === hash) return true as const
       const previous = stored?.removed ?? stored?.hash ?? hashOfNoSecret
       const replaced = new Set(stored?.replaced)
+      const earlier = new Set(stored?.earlier)
       if (replacement !== undefined && secret !== '' && previous !== hashOfNoSecret && previous !== hash) {
         const { accessor, consul, now } = replacement
         // The leader creates only the token of its own setting, and this server may never become the leader.
-        if (state.tokens.withSecret(secret) === undefined)
+        if (lacksInitialToken(state, secret, server))
           putToken(draft, initialManagementToken({ accessor, secret }, consul, now))
         const token = state.tokens.all().find(one => hashOfSecret(one.secret) === previous)
         if (token !== undefined && token.accessor !== anonymousAccessor) replaced.add(token.accessor)
+        earlier.add(previous)
       }
       const record = {
         server,
         hash,
         ...(secret === '' && previous !== hashOfNoSecret && { removed: previous }),
         ...(replaced.size > 0 && { replaced: [...replaced].slice(-maxReplaced) }),
+        ...(earlier.size > 0 && { earlier: [...earlier].slice(-maxReplaced) }),
       }
       draft.requireUnchanged(initialTokenKey(server), stored?.modified)
       draft.put(initialTokenKey(server), encodeInitialToken(record))
@@ -91,10 +95,3 @@ export const deleteReplacedTokens =
       for (const token of tokens) removeToken(draft, token)
       return tokens.map(({ accessor }) => accessor)
     })(state)
-
-/** A failed server counts, because it would create its token again as the leader. */
-const serverIds = ({ members }: CatalogReads): readonly string[] =>
-  members
-    .servers()
-    .filter(({ state }) => state !== 'left')
-    .map(({ info }) => info.id)
