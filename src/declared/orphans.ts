@@ -21,18 +21,17 @@ export function orphansOf(kind: DeclaredKind, catalog: CatalogReads): Orphans {
   const { origins } = catalog
   const marks = typesOf(kind.section).flatMap(type => Array.from(origins.ids(orphanType(type)), id => ({ type, id })))
   if (marks.length === 0) return noOrphans
-  // A key with `initial` is declared, but has no origin.
+  // Such an object has no origin if it is a key with `initial`, or until the other servers have its file too.
   const declared = new Set(kind.entries().map(({ name }) => name))
   const failures: Failure[] = []
   const cleanups: Change[] = []
   for (const { type, id } of marks) {
     const object = objectOf(catalog, type, id)
     const markedAt = origins.get(orphanType(type), id)?.modified ?? 0
-    const isDeclared = origins.get(type, id) !== undefined || declared.has(id)
-    if (object === undefined || object.modified > markedAt || isDeclared) {
+    if (object === undefined || object.modified > markedAt || origins.get(type, id) !== undefined) {
       const command = setOrigin(orphanType(type), id, undefined)
       cleanups.push({ op: 'record', kind: type, name: id, location: '', command })
-    } else
+    } else if (!declared.has(id))
       failures.push({
         code: 'declared-orphaned',
         kind: type,

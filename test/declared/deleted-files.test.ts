@@ -103,6 +103,20 @@ t.test('objects that are declared again are no problem, and are deleted with the
   t.strictSame([objects(dc), [...dc.catalog.origins.ids('orphaned-key')]], [[], []])
 })
 
+t.test('objects that servers declare again one at a time are deleted with their file', async t => {
+  const dc = await openDatacenter(t)
+  for (let i = 0; i < 3; i++) await dc.start({ ...web, 'conf/data.json': data })
+  for (const configDirs of [[], ['conf']])
+    for (const server of dc.servers) {
+      for (const other of dc.servers) other.declarations.setLeader(false)
+      server.configDirs = configDirs
+      await restart(server)
+    }
+  for (const server of dc.servers) server.write({ 'conf/data.json': undefined })
+  await dc.run()
+  t.strictSame(objects(dc), [])
+})
+
 t.test('an object is no longer named once it is changed or deleted through the API', async t => {
   const { dc, server } = await withTwoDirectories(t, web)
   server.configDirs = ['conf']
