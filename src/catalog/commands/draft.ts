@@ -1,5 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { withMaps } from '../../model/catalog/with-maps.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { CatalogCommand } from '../api.js'
 import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
@@ -16,6 +17,7 @@ import {
 } from '../keys.js'
 import { nodeNamed } from '../named-node.js'
 import { tracksSession } from '../sessions/session-checks.js'
+import { isDeclaredNode } from './declared/origin.js'
 import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
 import { invalidateSession } from './invalidate-session.js'
@@ -84,8 +86,13 @@ export class CatalogDraft extends KeyDraft {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
     const existing = this.state.services.get(data.node, data.id)
-    const isSame = existing !== undefined && serviceFields.equal(existing, data)
+    const isSame = existing !== undefined && (serviceFields.equal(existing, data) || this.#isAsDeclared(existing, data))
     this.#putIfChanged(key, existing, isSame, () => encodeService(data), data)
+  }
+
+  /** A file yields empty maps, which the API shows as null. */
+  #isAsDeclared(existing: ServiceData, data: ServiceData): boolean {
+    return isDeclaredNode(this.state, data.node) && serviceFields.equal(withMaps(existing), withMaps(data))
   }
 
   /**

@@ -34,6 +34,7 @@ import {
 } from '../../../src/catalog/index.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { declaredNodeId } from '../../../src/model/catalog/declared.js'
+import { serviceWithDefaults } from '../../../src/model/catalog/service-fields.js'
 import { agentInfo } from '../../cluster/membership/samples.js'
 import { queryData, queryId } from '../queries/samples.js'
 import { addSession, kvData, nodeData, openCatalog, outcomeOf, raceWith, serviceData, uuid } from '../samples.js'
@@ -82,6 +83,14 @@ void t.test('a write that leaves a declared key or node as it is succeeds', asyn
     results: [{ kind: 'node' }],
   })
   t.equal(catalog.revision, revision)
+})
+
+void t.test('a service without metadata equals a declared one with empty metadata', async t => {
+  const { catalog } = await setup(t)
+  const node = nodeData({ node: 'rds', id: declaredNodeId('rds') })
+  const service = { ...serviceWithDefaults({ id: 'db', name: 'db', meta: {} }), node: 'rds' }
+  await catalog.execute(putDeclaredNode({ node, services: [service], checks: [] }, origin))
+  t.strictSame(await outcomeOf(catalog, register({ ...node, service: { name: 'db' } })), { writes: 0 })
 })
 
 void t.test('a write through the API loses against a concurrent declaration', async t => {
