@@ -47,7 +47,7 @@ const changedKeyError = (file: string): MusterError =>
       'to rotate the key, let the agent run with the previous value, and run "muster keyring -install NEW", '
       + '"muster keyring -use NEW" and "muster keyring -remove OLD"; then set "encrypt" to the new key. '
       + `If the other agents already use the new key, delete ${file} and restart this agent. `
-      + 'If the previous key has leaked, do not rotate it: stop all agents, delete that file on each, and start them with the new key',
+      + 'If the previous key has leaked, do not rotate it: stop all agents, delete that file on each, and start them with the new key; then replace all ACL tokens, as docs/encryption.md describes',
   })
 
 /**

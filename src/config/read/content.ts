@@ -147,7 +147,7 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
         code: 'commented-out',
         message:
           'the file contains only whitespace and comments: it declares nothing, and what it declared before stays until a reload is requested',
-        hint: 'run "muster reload"; to end this warning, delete the file or add .disabled to its name',
+        hint: 'if anything stays, run "muster reload"; to end this warning, delete the file or add .disabled to its name',
       }
     : {
         code: 'empty-file',
