@@ -40,3 +40,8 @@ void t.test('each secret in a config file is masked with asterisks of the same l
     t.equal(withoutSecretValues(text).length, text.length)
   }
 })
+
+t.test('a path that ends in a secret word is no key', async t => {
+  const source = '{\n  "join_token_file": "/etc/muster/join.token",\n  "retry_interval": "1s"\n}'
+  t.equal(withoutSecretValues(source), source)
+})

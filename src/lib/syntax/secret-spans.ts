@@ -37,7 +37,7 @@ const secretKeys: readonly RegExp[] = [
   new RegExp(`(?:(?:${secretWords}|${typos})${restOfKey}|${tokenKinds})${notEmbedded}${separator}`, 'gi'),
   // A damaged separator, unless the word is itself a value.
   new RegExp(
-    `(?:(?:${secretWords})${restOfKey}|${tokenKinds}\\w?)(?<![:=]\\s?["'][\\w .-]{0,80})${notEmbedded}${notInReference}(?:["']|(?!["']))(?:\\s*\\S){0,2}?\\s*(?=["'[<])`,
+    `(?:(?:${secretWords})${restOfKey}|${tokenKinds}\\w?)(?<![:=]\\s?["'][\\w ./-]{0,80})${notEmbedded}${notInReference}(?:["']|(?!["']))(?:\\s*\\S){0,2}?\\s*(?=["'[<])`,
     'gi',
   ),
 ]
