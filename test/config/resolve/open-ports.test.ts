@@ -102,6 +102,13 @@ t.test('a reload rejects an unprotected port, and the next start does not fall b
   t.equal(conf.restart().start().mayStart, false)
 })
 
+t.test('an agent starts on its previous addresses if the file that may protect the new ones is invalid', async t => {
+  const conf = agentWith(t, { log_level: 'WARN' })
+  conf.load()
+  conf.change({ 'agent.json': api, 'security.json': '{ "acl": ' })
+  t.match(conf.restart().start(), { mayStart: true, settings: { addresses: { http: ['127.0.0.1'] } } })
+})
+
 t.test('a single server with an advertise_addr opens its cluster ports only with a key or consent', async t => {
   const bindOf = (config: object) => agentWith(t, { advertise_addr: '10.0.0.1', ...config }).load().settings?.bindAddr
   t.strictSame([{}, { acl }, { encrypt }, { insecure: true }].map(bindOf), [

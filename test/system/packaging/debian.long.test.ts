@@ -158,7 +158,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
   await t.test(
     'the packaged agent listens on a configured IP address that the host gets only after the agent has started',
     async t => {
-      machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
+      machine.write('/etc/muster/docker.json5', '{ addresses: { dns: "127.0.0.1 172.17.0.1" } }')
       await machine.get('systemctl restart muster && muster ready -wait=60s')
       await until('the status warns', async () => (await property(machine, 'StatusText')).includes('not-listening'))
       await machine.get('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0')
@@ -181,7 +181,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
 
     await machine.get('systemctl stop muster')
     t.equal(await property(machine, 'Result'), 'success', 'a server that was stopped has not failed')
-    machine.write('/etc/muster/server.json5', '{ server: true, bootstrap_expect: 3, advertise_addr: "127.0.0.1" }')
+    machine.write('/etc/muster/server.json5', '{ server: true, bootstrap_expect: 3, bind_addr: "127.0.0.1" }')
     await machine.get('rm -r /var/lib/muster/* && systemctl start muster')
     t.equal(await machine.get('systemctl is-active muster'), 'active', 'the first of three servers counts as started')
     await machine.get('muster leave')

@@ -46,8 +46,9 @@ export function inheritSettings(
   const { files, missing } = inherited
   // A reference may no longer resolve.
   if ([...files, ...missing].some(isUnusable)) return {}
-  // A start on the previous addresses would look as if the new ones were open.
-  if (rejected.resolved.diagnostics.some(({ code }) => code === insecurePortCode)) return {}
+  // A start on the previous addresses would look as if the new ones were open. A rejected file may have their protection.
+  const isInsecure = rejected.resolved.diagnostics.some(({ code }) => code === insecurePortCode)
+  if (isInsecure && !choices.some(isRejected)) return {}
   const merged = mergeSettings({ present: [...files, ...disk.fragments.map(({ content }) => content)], missing }, disk)
   const desired = mergeSettings({ present: withValidEdits(files, choices, rejected), missing: rejected.missing }, disk)
   const exposure = exposureOf(merged.value)

@@ -120,6 +120,7 @@ export class Deployment {
       'client': { bind_addr: clientAddress, retry_join: [serverAddress], retry_interval: '1s' },
       'remote': {
         ...bootstrap,
+        insecure: true,
         datacenter: 'dc2',
         bind_addr: remoteAddress,
         client_addr: remoteAddress,
