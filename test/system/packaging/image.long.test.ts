@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { testKeys } from '../../support/identity.js'
 import { Network } from '../../support/net.js'
 import { run } from '../../support/run.js'
 import { until } from '../../support/until.js'
@@ -151,7 +152,8 @@ t.test('agents can be upgraded from the container image of the previous release 
     const servers = network.hosts.map(({ name: namespace }, i) => {
       const name = `s${i + 1}`
       const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
-      const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
+      const start = (from: Image) =>
+        startAgent(t, from, [...flags, `-encrypt=${testKeys.one}`, `-node=${name}`], options)
       return { name, start, agent: start(previous) }
     })
     const untilHealthy = ({ exec }: Container) =>
