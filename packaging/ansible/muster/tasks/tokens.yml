@@ -60,7 +60,9 @@
         exec rm -f $previous
       fi
       echo "$result" >&2
-      if [ -e $previous ] && ! echo "$result" | grep -q 'has enrolled'; then mv $previous $file; fi
+      if [ -e $previous ] && ! echo "$result" | grep -q 'has enrolled'; then
+        mv $previous $file && systemctl restart muster
+      fi
       exit 1
     stdin: '{{ muster_result.stdout }}'
   delegate_to: '{{ muster_result.muster_request.name }}'
