@@ -3,6 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
+import { copyLiveDirectory } from '../../support/copy-live-directory.js'
 import { startNetwork } from '../../support/net.js'
 import { until } from '../../support/until.js'
 
@@ -40,7 +41,7 @@ void t.test(
 
     // It has neither retry_join nor a key of its own.
     const copy = await add('copy', 'client', { encrypt: undefined })
-    fs.cpSync(original.dataDir, copy.dataDir, { recursive: true })
+    copyLiveDirectory(original.dataDir, copy.dataDir)
     await copy.start().catch(() => undefined)
     await until('the copy is a node', async () => (await server.get('/v1/catalog/node/copy')) !== null)
     t.not(idOf(copy), id)

@@ -4,6 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
+import { copyLiveDirectory } from '../../support/copy-live-directory.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import {
@@ -85,7 +86,7 @@ void t.test('a renamed machine retains its enrollment until it has another, and 
   t.match(await problemOf(machine, 'node-name-retained'), /now db8, .* still runs as db7, .* used up/)
 
   const clone = await addMachine(cluster, 'clone', { token })
-  fs.cpSync(machine.dataDir, clone.dataDir, { recursive: true })
+  copyLiveDirectory(machine.dataDir, clone.dataDir)
   await boot(clone, 'copy')
   await until('the clone is rejected', () => clone.output.includes('giving up the enrollment of its original'))
   await machine.stop()

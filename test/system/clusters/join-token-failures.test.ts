@@ -4,6 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
+import { copyLiveDirectory } from '../../support/copy-live-directory.js'
 import { testKeys } from '../../support/identity.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
@@ -91,7 +92,7 @@ void t.test('a machine that loses the response, reboots or is cloned spends one 
   t.strictSame([await uses(server), await tokensOf(server, 'original')], [[1], tokens])
 
   const clone = await addMachine(cluster, 'clone', { token })
-  fs.cpSync(machine.dataDir, clone.dataDir, { recursive: true })
+  copyLiveDirectory(machine.dataDir, clone.dataDir)
   await clone.start()
   await waitForInstances(server, 'clone', 'original')
   t.strictSame([await uses(server), await tokensOf(server, 'original')], [[2], tokens])
