@@ -8,6 +8,8 @@ import { run, type RunResult } from '../support/run.js'
 import { until } from '../support/until.js'
 
 interface ReleaseAgentOptions {
+  /** Consents to unprotected ports with the variable, which earlier releases ignore. */
+  readonly isInsecure?: boolean
   readonly name: string
   /** A loopback address of its own, so that the default ports are free. */
   readonly host: string
@@ -57,7 +59,8 @@ export class ReleaseAgent {
     const { name, host, flags } = this
     const args = [`-node=${name}`, `-bind=${host}`, `-client=${host}`, '-config-dir=conf', '-data-dir=data', ...flags]
     const command = withoutNodeOptions(process.execPath, [...this.nodeFlags, program, 'agent', ...args])
-    const child = spawn(...command, { cwd: this.directory })
+    const env = { ...process.env, ...(this.#options.isInsecure === true && { MUSTER_INSECURE: '1' }) }
+    const child = spawn(...command, { cwd: this.directory, env })
     this.#child = child
     this.output = ''
     for (const stream of [child.stdout, child.stderr])

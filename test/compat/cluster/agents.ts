@@ -37,13 +37,14 @@ export class Agents {
   constructor(release: Release, directory: string) {
     assignAddresses()
     const token = release.hasAcls ? managementToken : undefined
-    const create = (name: keyof typeof hosts) =>
-      new ReleaseAgent({ name, host: hosts[name], directory: path.join(directory, name), token })
+    const create = (name: keyof typeof hosts, isInsecure = !release.hasAcls) =>
+      new ReleaseAgent({ name, host: hosts[name], directory: path.join(directory, name), token, isInsecure })
     this.s1 = create('s1')
     this.servers = [this.s1, create('s2'), create('s3')]
     this.client = create('client')
     this.enrolled = create('enrolled')
-    this.newcomer = create('newcomer')
+    // It listens on its address before it has enrolled.
+    this.newcomer = create('newcomer', true)
     this.members = [...this.servers, this.client, ...(hasJoinTokens(release) ? [this.enrolled] : [])]
   }
 }
