@@ -3,8 +3,8 @@ import { supports } from '../lib/platform/index.js'
 import { spawn } from '../lib/process/spawn.js'
 
 /**
- * The input ends when this process closes the pipe or is gone, because nothing else holds it. Programs such as `timeout`
- * leave the process group but not the session, and only /proc lists the groups of a session.
+ * The input ends when this process closes the pipe or is gone, because nothing else holds it. Programs such as
+ * `timeout` leave the process group but not the session, and only /proc lists the groups of a session.
  */
 const script = `
 trap '' HUP INT QUIT TERM

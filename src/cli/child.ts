@@ -44,7 +44,7 @@ export interface ChildOptions {
   readonly supervision?: 'process' | 'group'
   /** If a signal ends the child, as SIGPIPE may end a shell, the rest of its process group is terminated too. */
   readonly endsGroup?: boolean
-  /** Kills the child and its session if this process exits first, for whatever reason, or if a signal ends the child. */
+  /** Kills the child and its session if this process exits first for any reason, or if a signal ends the child. */
   readonly endsWithParent?: boolean
 }
 

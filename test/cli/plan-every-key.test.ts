@@ -18,6 +18,7 @@ const strings = [
   ...['https://a:1', 'https://b:1', 'unix:///a', 'a:dc1', '2m', '0600', '1.20.0', 'tls12', 'deny', 'builtin/dns'],
   ...['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', '00000000-0000-4000-8000-000000000001', '2099-01-01T00:00:00Z'],
   ...[Buffer.alloc(32).toString('base64'), 'operator = "read"', 'operator = "write"', 'value.a == b', 'passing', ''],
+  'enforcing',
 ]
 const byType: Readonly<Record<string, readonly unknown[]>> = {
   string: strings,

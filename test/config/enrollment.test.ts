@@ -49,7 +49,7 @@ void t.test('an agent that has yet to enroll denies everything, whatever its fil
 })
 
 void t.test('an agent with credentials from elsewhere ignores join_token_file', t => {
-  const own = { ...withFile, retry_join: ['s1'], bind_addr: '10.0.1.5' }
+  const own = { ...withFile, retry_join: ['s1'], bind_addr: '10.0.1.5', encrypt: testKeys.one }
   t.equal(load({ ...own, acl: { enabled: true, tokens: { agent: 'a' } } }).settings?.enrollment, 'none')
   t.equal(load(own, { hasAgentToken: true }).settings?.enrollment, 'none')
   t.equal(load(own, { etcd: true }).settings?.enrollment, 'none')

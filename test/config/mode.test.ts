@@ -21,7 +21,7 @@ const attempt = (value: Record<string, unknown>, { dev = false, history }: Given
     dev,
     interfaces: () => [{ name: 'eth0', address: '192.168.1.5', family: 4 }],
     kindOf: () => 'nothing',
-    ...(history !== undefined && { history: () => history }),
+    ...(history !== undefined && { history: () => ({ hasKeyring: () => true, ...history }) }),
   })
 
 const settingsOf = (value: Record<string, unknown>, given?: Given): Settings => {

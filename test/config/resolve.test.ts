@@ -131,8 +131,8 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
     { bindAddr: '::', advertiseAddr: '2001:db8::5' },
   ],
   [
-    'advertise_addr without bind_addr binds to all interfaces',
-    { advertise_addr: '192.168.1.5' },
+    'advertise_addr without bind_addr binds to all interfaces, if the cluster ports may open',
+    { advertise_addr: '192.168.1.5', insecure: true },
     laptop,
     { bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
@@ -144,7 +144,7 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
   ],
   [
     'client_addr accepts several addresses and drops duplicates',
-    { client_addr: '127.0.0.1 {{ GetPrivateIPs }} [::1] 127.0.0.1' },
+    { client_addr: '127.0.0.1 {{ GetPrivateIPs }} [::1] 127.0.0.1', advertise_addr: '192.168.1.5' },
     laptop,
     { clientAddrs: ['127.0.0.1', '192.168.1.5', '172.17.0.1', '::1'] },
   ],

@@ -402,7 +402,7 @@ t.test("the agent's previous role (server or client) is read from its data direc
   const queried: string[] = []
   const history = (dataDir: string) => {
     queried.push(dataDir)
-    return { etcd: false, role: queried.length === 1 ? ('client' as const) : undefined }
+    return { etcd: false, hasKeyring: () => true, role: queried.length === 1 ? ('client' as const) : undefined }
   }
   const conf = openConf(t, { 'agent.json': { data_dir: '/tmp/a', advertise_addr: '10.0.0.1' } }, [], { history })
   t.equal(conf.load().settings?.engine, 'none')

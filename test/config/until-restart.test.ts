@@ -41,7 +41,13 @@ function valuesFor({ kind, types, values, item }: KeyNode): readonly unknown[] {
 
 const tls = { ca_file: 'ca.pem', cert_file: 'cert.pem', key_file: 'key.pem' }
 // Without a key, no load has to derive certificates.
-const common = { ...tls, encrypt: '', data_dir: '/data', service: { name: 'web', check: { ttl: '10s' } } }
+const common = {
+  ...tls,
+  encrypt: '',
+  insecure: true,
+  data_dir: '/data',
+  service: { name: 'web', check: { ttl: '10s' } },
+}
 const ofServer = {
   snapshots: { directory: '/backups' },
   kv: [{ key: 'other/color', value: 'purple' }],

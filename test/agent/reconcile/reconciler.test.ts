@@ -126,7 +126,10 @@ t.test('a check whose file was rejected for an unknown service starts together w
 })
 
 t.test('a reload reports no removal of a service that a client has registered', async t => {
-  const dirs = agentDirs(t, { 'web.json': { service: { name: 'web', check: { ttl: '1h' } } } })
+  const dirs = agentDirs(t, {
+    'agent.json': { reject_api_overrides: false },
+    'web.json': { service: { name: 'web', check: { ttl: '1h' } } },
+  })
   const { agent } = await startNode(t, dirs)
   await agent.registerService({ definition: service('web'), replaceExistingChecks: false })
   dirs.write('web.json', undefined)

@@ -46,7 +46,7 @@ export function inheritSettings(
   const { files, missing } = inherited
   // A reference may no longer resolve.
   if ([...files, ...missing].some(isUnusable)) return {}
-  // A start on the previous addresses would look as if the new ones were open. A rejected file may have their protection.
+  // A start on the previous addresses would look as if the new ones were open. But a rejected file may protect them.
   const isInsecure = rejected.resolved.diagnostics.some(({ code }) => code === insecurePortCode)
   if (isInsecure && !choices.some(isRejected)) return {}
   const merged = mergeSettings({ present: [...files, ...disk.fragments.map(({ content }) => content)], missing }, disk)
