@@ -5,8 +5,8 @@ import { deferred } from '../../../lib/async/deferred.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 
 /**
- * After each event, chokidar lists the directory and stats every entry, which no option turns off. With 5,000 files
- * that delays a change by about 100 ms, so a directory with more entries than this is passed on to `fs.watch`.
+ * Before it is ready, chokidar lists the directory and stats every entry, which no option turns off. With 5,000 files
+ * that takes about 100 ms, so a directory with more entries than this is passed on to `fs.watch`.
  */
 const maxListedEntries = 100
 
@@ -52,7 +52,7 @@ export function watchDirectory(
     if (entries.size < maxListedEntries && entries.add(path).size === maxListedEntries) useNativeWatch()
     return true
   }
-  const watcher = new FSWatcher({ ignoreInitial: true, atomic: false, ignored })
+  const watcher = new FSWatcher({ backend: 'native', ignoreInitial: true, atomic: false, ignored })
   watcher.on('raw', (event, name, details) => {
     if (isOwn(fieldsOf(details).watchedPath)) report(event, name)
   })
