@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Puts the official build of the Node.js that releases bundle in $RUNNER_TEMP/node-PLATFORM, for each argument.
 set -euo pipefail
-version=24.24.0
+version=26.15.1
 cd "$RUNNER_TEMP"
 
 copy_from_image() {
