@@ -7,6 +7,7 @@ import {
   type RequestOptions,
 } from 'node:http'
 import { dial, type DialTarget } from '../net/dial.js'
+import { SocketStream } from './socket-stream.js'
 
 type Connect = NonNullable<ClientRequestArgs['createConnection']>
 
@@ -39,7 +40,9 @@ export function dialRequest(
     const close = connect(target, outcome => {
       cancel = undefined
       if (outcome instanceof Error) fail(outcome)
-      else done(null, options.agent === undefined ? outcome : outcome.setKeepAlive(true, keepAliveMs))
+      // The caller takes over the socket of a tunnel.
+      else if (options.method === 'CONNECT') done(null, outcome)
+      else done(null, new SocketStream(options.agent === undefined ? outcome : outcome.setKeepAlive(true, keepAliveMs)))
     })
     cancel = error => {
       cancel = undefined
