@@ -29,8 +29,11 @@ const platform = `linux-${process.arch}`
 
 /** This machine's Node.js, or why it cannot be packaged: that of a distribution needs its shared libraries. */
 function ownNode(): NodeBuild | string {
+  // An installation may lack the license file, whose text does not matter here.
+  const own = temporaryDirectory(t, { LICENSE: 'the license of Node.js' })
+  fs.cpSync(process.execPath, path.join(own, 'bin/node'))
   try {
-    return selectNodes(process.env.MUSTER_NODE?.split(path.delimiter) ?? [], [platform])[0] ?? ''
+    return selectNodes(process.env.MUSTER_NODE?.split(path.delimiter) ?? [own], [platform])[0] ?? ''
   } catch (error) {
     return `${errorMessage(error)} (for tests: MUSTER_NODE)`
   }
