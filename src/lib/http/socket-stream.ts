@@ -14,9 +14,6 @@ export class SocketStream extends Duplex {
   constructor(socket: Socket) {
     super({ allowHalfOpen: false })
     this.#socket = socket
-    const { localAddress, localPort, remotePort } = socket
-    // Callers read the addresses from `response.socket`.
-    Object.assign(this, { localAddress, localPort, remoteAddress: peerAddress(socket), remotePort })
     socket
       .on('data', (chunk: Buffer) => {
         if (!this.push(chunk)) socket.pause()
@@ -49,6 +46,24 @@ export class SocketStream extends Duplex {
   override _destroy(error: Error | null, done: Done): void {
     this.#socket.destroy()
     done(error)
+  }
+
+  // Callers read the addresses from `response.socket`.
+
+  get localAddress(): string | undefined {
+    return this.#socket.localAddress
+  }
+
+  get localPort(): number | undefined {
+    return this.#socket.localPort
+  }
+
+  get remoteAddress(): string | undefined {
+    return peerAddress(this.#socket)
+  }
+
+  get remotePort(): number | undefined {
+    return this.#socket.remotePort
   }
 
   // The HTTP client and its agent call these methods of a socket.
