@@ -111,6 +111,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   // The node's identity. Server code is loaded now, not on first use: an upgrade may remove a running agent's files.
   const server = settings.engine === 'none' ? undefined : await import('./roles/open-server.js')
   const metrics = openMetrics(settings, { clock, log: log.child('metrics'), closers, sharesProcess })
+  server?.guardEmptyStart(settings, log.child('store'))
   const singleServerStore = isSingleServer(settings)
     ? await server?.openSingleServerStore(settings, log.child('store'))
     : undefined

@@ -37,6 +37,7 @@ export {
   isBootstrapping,
   registerSecondServerHandler,
 } from './bootstrap/discovery/second-server.js'
+export { openFormationRecord, type FormationData } from './bootstrap/formation-record.js'
 export type { OpenedFormation } from './bootstrap/etcd-formation.js'
 export type { CatalogSummary } from './server-messages.js'
 export type { FormationOptions } from './bootstrap/options.js'

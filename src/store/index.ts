@@ -5,6 +5,7 @@
 export * from './store.js'
 export { WriteQuota, type WritePriority } from './write-quota.js'
 export { noSpace as etcdFullError } from './etcd/client/protocol/errors.js'
+export { emptyStartFile, emptyStartSteps } from './empty-start.js'
 export { openMemoryStore } from './memory.js'
 export { ReadOnlyStore } from './read-only.js'
 export { openLmdbStore } from './lmdb/lazy-open.js'

@@ -8,6 +8,7 @@ import { fixtureOf, previousRelease } from './releases.js'
 const exceptions = new Map([
   ['local-credential', 'The agent deletes it when it stops, and never reads that of an earlier run.'],
   ['etcd/former-N/', 'It is a copy for the operator, which no agent reads.'],
+  ['start-empty', 'The operator creates it, and the next start deletes it.'],
   ['.gitignore', 'It is newer than the previous release.'],
   ['serf/encrypt.json', 'It is newer than the previous release.'],
 ])

@@ -6,9 +6,8 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { storeFolder } from '../startup/data-dir.js'
+import { singleServerMark } from '../startup/stored-data.js'
 import type { RoleDeps } from './role.js'
-
-const singleServer = 'single-server'
 
 /**
  * Returns the time from which the files of the change log describe the catalog that this server uses now. What it has
@@ -16,15 +15,15 @@ const singleServer = 'single-server'
  * once the catalog is loaded.
  */
 export function changeLogStart({ settings, clock, log }: Pick<RoleDeps, 'settings' | 'clock' | 'log'>): number {
-  const file = path.join(settings.dataDir, 'change-log-start')
+  const file = path.join(settings.dataDir, singleServerMark.file)
   const store = path.join(settings.dataDir, storeFolder)
   const isImported = !fs.existsSync(store) && fs.existsSync(`${store}.imported`)
   let start = 0
   try {
     const stored = readSmallFile(file)?.trim() ?? '0'
     if (!isSingleServer(settings) && !isImported)
-      start = stored === singleServer ? Math.ceil(clock.now()) : Number(stored) || 0
-    const next = isSingleServer(settings) ? singleServer : String(start)
+      start = stored === singleServerMark.text ? Math.ceil(clock.now()) : Number(stored) || 0
+    const next = isSingleServer(settings) ? singleServerMark.text : String(start)
     if (next !== stored)
       writeOrRetry(file, () => {
         replaceFileSync(file, `${next}\n`)

@@ -13,6 +13,7 @@ import { singleServerBackend } from './single-server.js'
 import { unassignedRoleMembership } from './unassigned-role-membership.js'
 
 export { ClusterInit } from '../../setup/index.js'
+export { guardEmptyStart } from '../startup/empty-start.js'
 export { openSingleServerStore } from './single-server.js'
 
 interface RoleChanges extends RevertDeps {

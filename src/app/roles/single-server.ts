@@ -1,4 +1,3 @@
-import fs from 'node:fs'
 import path from 'node:path'
 import { Catalog } from '../../catalog/index.js'
 import type { ReadinessSource } from '../../cluster/index.js'
@@ -6,7 +5,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { failedWritesIn } from '../../lib/fs/failed-writes.js'
 import type { Problem } from '../../lib/problem.js'
 import { openLmdbStore, openMemoryStore, type Store } from '../../store/index.js'
-import { isKnownNode, storeFolder } from '../startup/data-dir.js'
+import { storeFolder } from '../startup/data-dir.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import { logUnreadableEntry } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
@@ -32,22 +31,14 @@ export async function singleServerBackend(deps: RoleDeps, store: Store): Promise
   }
 }
 
-/** Opens a single server's store. Logs if the store is missing, and whenever it stops or resumes accepting writes. */
+/** Opens a single server's store. Logs whenever it stops or resumes accepting writes. */
 export function openSingleServerStore(
   { dev, dataDir }: { readonly dev: boolean; readonly dataDir: string },
   log: RoleDeps['log'],
 ): Promise<Store> {
   if (dev) return Promise.resolve(openMemoryStore())
-  const directory = path.join(dataDir, storeFolder)
-  if (isKnownNode(dataDir) && !fs.existsSync(directory)) {
-    log.warn('the data directory was used before but has no store: the catalog starts empty', {
-      directory,
-      remedy:
-        'if there was a store, stop the agent and put it back, or restore a snapshot with "muster snapshot restore FILE"',
-    })
-  }
   return openLmdbStore({
-    directory,
+    directory: path.join(dataDir, storeFolder),
     onRecordsDropped: keys => {
       log.warn('dropped the damaged records of the store, as requested by drop-damaged', {
         records: keys.length,

@@ -104,7 +104,7 @@ export function markFormat(dataDir: string, log: Logger): void {
 }
 
 /** Whether a node has run with this directory before. */
-export const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join(dataDir, 'node-id'))
+const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join(dataDir, 'node-id'))
 
 /**
  * Subdirectories that may contain temporary files. If `names` is set, only the `.tmp` files of those names are removed,

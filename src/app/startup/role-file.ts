@@ -14,6 +14,7 @@ import { hasPersistedAgentToken, persistedAgentToken } from './persisted-tokens.
 import { readAddressChoice } from './address-file.js'
 import { readEnrollment } from '../../setup/index.js'
 import { keyringPath, storeFolder } from './data-dir.js'
+import { findStoredData, type StoredData } from './stored-data.js'
 
 /** Written once the agent has an explicit role, from its settings or from a join. */
 const roleFile = 'role.json'
@@ -32,6 +33,7 @@ export const moveMarker = (dataDir: string): string => path.join(dataDir, storeF
 /** Reads what the data directory records about the agent's earlier runs. */
 export const readHistory = (dataDir: string): AgentHistory => ({
   etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
+  mustRejoin: storedDataOf(dataDir) === 'in-cluster',
   role: readSavedRole(dataDir).role,
   enrollment: readEnrollment(dataDir),
   hasAgentToken: hasPersistedAgentToken(dataDir),
@@ -39,6 +41,9 @@ export const readHistory = (dataDir: string): AgentHistory => ({
   addressChoice: readAddressChoice(dataDir),
   boundName: configuredToken => readBoundName(dataDir, persistedAgentToken(dataDir) ?? configuredToken),
 })
+
+export const storedDataOf = (dataDir: string): StoredData =>
+  findStoredData(dataDir, readSavedRole(dataDir).role === 'client')
 
 /** Returns the addresses through which the agent joined as a client agent, if any. */
 export const savedJoinAddresses = (dataDir: string): readonly string[] => readSavedRole(dataDir).joined

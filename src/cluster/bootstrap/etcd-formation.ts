@@ -70,9 +70,9 @@ export class EtcdFormation implements OpenedFormation {
     const needed = phase === 'member' ? awaitedVoters(this.#deps.context) : undefined
     if (needed !== undefined) return { phase: 'forming', voters: { count: this.peers().length, needed } }
     if (phase === 'member') return { phase, cluster: clusterOf(state) ?? '' }
-    const { conflict } = this.#deps.search
+    const { conflict, rejoinHint } = this.#deps.search
     if (phase === 'waiting')
-      return { phase, expect: this.#expect, known: this.servers(), ...(conflict && { conflict }) }
+      return { phase, expect: this.#expect, known: this.servers(), rejoinHint, ...(conflict && { conflict }) }
     return { phase }
   }
   get isLeaving(): boolean {

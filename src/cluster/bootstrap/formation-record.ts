@@ -3,7 +3,7 @@
 
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ServerInfo } from '../types.js'
-import type { FormationFiles } from './files.js'
+import { directoryFiles, type FormationFiles } from './files.js'
 import type { BootstrapRecord } from './discovery/bootstrap-votes.js'
 import { maxServers, readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
@@ -23,7 +23,7 @@ export interface FormationData {
   readonly minVoters?: number
   /** The server has requested to join a cluster and is not a voter yet. */
   readonly joining?: true
-  /** The server was removed from a cluster and has not rejoined, so it must not bootstrap another. */
+  /** The server has had data, which other servers may still have. Until it rejoins, it must not bootstrap a cluster. */
   readonly removed?: true
   /** The server left voluntarily, so it starts from scratch next time. */
   readonly left?: true
@@ -94,6 +94,9 @@ export class FormationRecord {
     this.#data = merged
   }
 }
+
+/** @throws MusterError CLUSTER_RECORD */
+export const openFormationRecord = (dataDir: string): FormationRecord => FormationRecord.open(directoryFiles(dataDir))
 
 function encodeData(data: FormationData): object {
   const stored = { version: 1, ...data, bootstrap: renameKeys(data.bootstrap, { vote: 'promise' }) }

@@ -15,6 +15,8 @@ export type FormationState =
       readonly known: readonly ServerInfo[]
       /** Why the known servers cannot bootstrap. */
       readonly conflict?: MusterError
+      /** Set if the server has had data, and so may only join a cluster that exists. */
+      readonly rejoinHint?: string | undefined
     }
   | {
       readonly phase: 'forming' | 'entering'
@@ -56,7 +58,7 @@ export interface Formation {
    * `host[:port]`, and a host may resolve to several. Rejects with CLUSTER_JOIN_FAILED, listing each failure.
    */
   join(addresses: readonly string[]): Promise<number>
-  /** Leaves the cluster permanently and moves the data aside. The other servers keep their quorum. */
+  /** Leaves Raft and moves the data aside. The other servers keep their quorum. The last voter retains both. */
   leave(): Promise<void>
   /** Removes another server from Raft. Returns false if it is not a member. */
   remove(nodeId: string, cause?: Cause): Promise<boolean>

@@ -46,8 +46,8 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
   if (state !== undefined && state.phase !== 'member') {
     const { reason, hint } = explainFormation(state)
     // Any other hint is a guess, which a known cause replaces.
-    const hasConflict = state.phase === 'waiting' && state.conflict !== undefined
-    const known = summarizeFailures([{ reason, hint: hasConflict ? hint : undefined }, ...(input.failures?.() ?? [])])
+    const isKnown = state.phase === 'waiting' && (state.conflict ?? state.rejoinHint) !== undefined
+    const known = summarizeFailures([{ reason, hint: isKnown ? hint : undefined }, ...(input.failures?.() ?? [])])
     return { ...notWritable, reason: known.reason, hint: known.hint || hint }
   }
   if (!hasQuorum(input) && input.isDiskFull?.() === true)
@@ -91,7 +91,9 @@ function explainFormation(state: Exclude<FormationState, { readonly phase: 'memb
   if (state.phase === 'left')
     return { reason: 'this server has left the cluster', hint: 'start it with -rejoin to make it a member again' }
   if (state.phase === 'waiting') {
-    const { conflict, known, expect } = state
+    const { conflict, rejoinHint, known, expect } = state
+    if (rejoinHint !== undefined)
+      return { reason: 'this server has left its cluster or lost its data, and has not rejoined', hint: rejoinHint }
     if (conflict !== undefined)
       return { reason: `the cluster has not formed: ${conflict.message}`, hint: conflict.hint ?? '' }
     return {

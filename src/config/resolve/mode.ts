@@ -8,6 +8,8 @@ import type { SettingsReader } from './settings-reader.js'
 export interface AgentHistory {
   /** Whether the data directory has etcd member data, meaning that this was a server in a cluster. */
   readonly etcd: boolean
+  /** Whether this was a server in a cluster whose data only the other servers have now. */
+  readonly mustRejoin?: boolean
   /** The role assigned by its settings or by a join; undefined if it has none yet. */
   readonly role: 'server' | 'client' | undefined
   readonly enrollment?: AgentEnrollment | undefined
@@ -62,6 +64,7 @@ function chooseMode(reader: SettingsReader, dev: boolean, history: AgentHistory)
   if (reader.list('store.etcd.endpoints').length > 0) return { ...clustered, engine: 'external', bootstrapExpect: 0 }
   if (server === false || (server === undefined && lanJoin(reader) !== undefined)) return client
   if (expect > 1 || history.etcd) return clustered
+  if (history.mustRejoin === true && (server === true || history.role !== 'client')) return clustered
   if (reader.flag('bootstrap') || expect === 1) return single
   if (server === true && lanJoin(reader) !== undefined) return clustered
   if (server === true || wanJoin(reader) !== undefined) return single
@@ -167,7 +170,7 @@ function checkClient(reader: SettingsReader): void {
 
 function checkExpect(reader: SettingsReader, history: AgentHistory): void {
   const expect = reader.number('bootstrap_expect')
-  if (history.etcd && (expect === 1 || reader.flag('bootstrap'))) {
+  if ((history.etcd || history.mustRejoin === true) && (expect === 1 || reader.flag('bootstrap'))) {
     reader.report(expect === 1 ? 'bootstrap_expect' : 'bootstrap', {
       severity: 'warning',
       code: 'ignored-key',

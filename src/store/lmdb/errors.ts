@@ -1,6 +1,8 @@
+import { dirname } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { isDiskFailure, writeRemedy } from '../../lib/fs/failed-writes.js'
 import { platform } from '../../lib/platform/index.js'
+import { emptyStartSteps } from '../empty-start.js'
 
 /*
  * Converts LMDB and file system failures to store errors with a hint for the operator.
@@ -85,7 +87,7 @@ export function lockFileError(file: string, cause: unknown): MusterError {
 export const corrupt = (directory: string, reason: string, cause?: unknown, extraHint = ''): MusterError =>
   new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${reason}`, {
     cause,
-    hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${extraHint}`,
+    hint: `replace ${directory} with a backup; or move it away, ${emptyStartSteps(dirname(directory))}${extraHint}`,
   })
 
 /** The open files are not the ones in the store's directory, so writes would be lost on the next start. */

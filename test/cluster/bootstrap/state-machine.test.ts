@@ -70,8 +70,11 @@ const outcomes = {
   ],
   'pause': [{ type: 'pause-elapsed' }],
   'discard-data': [{ type: 'data-discarded' }],
-  'leave-raft': [{ type: 'left-raft' }],
-  'release-membership': [{ type: 'membership-released' }],
+  'leave-raft': [
+    { type: 'left-raft', isRemoved: true },
+    { type: 'left-raft', isRemoved: false },
+  ],
+  'release-membership': [{ type: 'membership-released' }, { type: 'membership-retained' }],
   'announce-leave': [{ type: 'leave-announced' }],
   'stop-etcd': [{ type: 'etcd-stopped' }],
 } as const satisfies Readonly<Record<JobName, readonly JobOutcome[]>>
@@ -206,7 +209,9 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
   [states['leaving-raft'], { type: 'membership-lost', reason: 'why' }, 'leaving-raft: run pause'],
   [states['leaving-raft'], { type: 'failed', job: 'check-membership', error }, 'leaving-raft: log-failure, run pause'],
   [states['leaving-raft'], { type: 'leave' }, 'leaving-raft: '],
-  [states['leaving-raft'], { type: 'left-raft' }, 'leaving: abort-job-and-rpcs'],
+  [states['leaving-raft'], { type: 'left-raft', isRemoved: true }, 'leaving: update-record, abort-job-and-rpcs'],
+  [states['leaving-raft'], { type: 'left-raft', isRemoved: false }, 'leaving: abort-job-and-rpcs'],
+  [{ phase: 'leaving', stage: 'releasing-membership' }, { type: 'membership-retained' }, 'left: log, complete-call'],
   [states['leaving-raft'], { type: 'failed', job: 'leave-raft', error }, 'serving: complete-call'],
   [states.leaving, { type: 'leave' }, 'leaving: '],
   [{ phase: 'leaving', stage: 'releasing-membership' }, { type: 'membership-released' }, 'leaving: run announce-leave'],
@@ -340,7 +345,7 @@ t.test(
         )
       }
     }
-    const departed = next(states['leaving-raft'], { type: 'left-raft' })
+    const departed = next(states['leaving-raft'], { type: 'left-raft', isRemoved: true })
     for (const outcome of (['check-membership', 'pause'] as const).flatMap(outcomesOf))
       t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
   },
@@ -362,7 +367,11 @@ t.test('closing a server in any phase of cluster formation stops etcd once the r
     t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
   }
   t.match(next({ phase: 'leaving', stage: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' })
-  t.strictSame(names(next(states.closing, { type: 'left-raft' })), [], 'a late result of a leave is ignored')
+  t.strictSame(
+    names(next(states.closing, { type: 'left-raft', isRemoved: true })),
+    [],
+    'a late result of a leave is ignored',
+  )
   t.strictSame(names(next(states.closing, { type: 'failed', job: 'leave-raft', error })), [])
 })
 

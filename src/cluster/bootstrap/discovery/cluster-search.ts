@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { emptyStartFile, emptyStartSteps } from '../../../store/index.js'
 import { lanAddress } from '../../addresses.js'
 import { quorum } from '../autopilot/health-rules.js'
 import {
@@ -50,6 +51,13 @@ export class ClusterSearch {
   /** The last conflict of etcd versions that prevented the bootstrap. */
   get conflict(): MusterError | undefined {
     return this.#conflict
+  }
+
+  /** Set while this server may only join a cluster that exists. */
+  get rejoinHint(): string | undefined {
+    const { record, files } = this.#context
+    if (record.data.removed !== true) return undefined
+    return `start a server that has the data, and if this one does not find it, run "muster join ADDRESS" here. If no server has the data, stop the agent, ${emptyStartSteps(files.path(''))}`
   }
 
   reportConflict(error: MusterError): void {
@@ -137,7 +145,7 @@ export class ClusterSearch {
   }
 
   #logProgress(): void {
-    const { knownServers, log, record, self } = this.#context
+    const { knownServers, log, files, self } = this.#context
     const { vote } = this.#election.record
     const fields = {
       expect: this.#expect,
@@ -150,12 +158,12 @@ export class ClusterSearch {
       log.warn('voted for a bootstrap server that is not making progress', {
         ...fields,
         founder: knownServers.get(vote.to)?.name ?? vote.to,
-        hint: 'if it is permanently lost, stop this server, delete servers.json in its data directory and start it again',
+        hint: `if it is permanently lost, stop this server, create the empty file ${emptyStartFile(files.path(''))}, and start it again`,
       })
-    } else if (record.data.removed === true) {
+    } else if (this.rejoinHint !== undefined) {
       log.warn('this server previously belonged to a cluster but cannot find any of its servers', {
         ...fields,
-        hint: 'join one of its servers; if the cluster no longer exists, delete servers.json in the data directory',
+        hint: this.rejoinHint,
       })
     } else {
       log.info('waiting for other servers', fields)

@@ -8,8 +8,7 @@ import { errorCode } from '../../../lib/errors.js'
 import { MessageReader, type RpcServer } from '../../rpc/index.js'
 import { methods, readServer, type RaftJoinResponse } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
-import { directoryFiles } from '../files.js'
-import { FormationRecord } from '../formation-record.js'
+import { openFormationRecord } from '../formation-record.js'
 import { checkJoinPermission, joinRequirements } from '../join/join-permission.js'
 import { raftRejection } from '../join/raft-rejection.js'
 import { checkDatacenter } from '../member-rpcs.js'
@@ -42,7 +41,7 @@ export function registerSecondServerHandler(
  * @throws the system error if `servers.json` cannot be written
  */
 export function decideToBootstrap(dataDir: string, nodeId: string): void {
-  FormationRecord.open(directoryFiles(dataDir)).set({
+  openFormationRecord(dataDir).set({
     bootstrap: { vote: { to: nodeId, token: randomUUID() }, decided: true },
     known: [],
     cluster: undefined,
@@ -60,7 +59,7 @@ export function decideToBootstrap(dataDir: string, nodeId: string): void {
  * @throws MusterError CLUSTER_RECORD
  */
 export function isBootstrapping(dataDir: string): boolean {
-  const { bootstrap, cluster } = FormationRecord.open(directoryFiles(dataDir)).data
+  const { bootstrap, cluster } = openFormationRecord(dataDir).data
   return bootstrap.decided === true && cluster === undefined
 }
 
@@ -70,5 +69,5 @@ export function isBootstrapping(dataDir: string): boolean {
  * @throws MusterError CLUSTER_RECORD, or the system error
  */
 export function abandonBootstrap(dataDir: string): void {
-  if (isBootstrapping(dataDir)) FormationRecord.open(directoryFiles(dataDir)).set({ bootstrap: {} })
+  if (isBootstrapping(dataDir)) openFormationRecord(dataDir).set({ bootstrap: {} })
 }

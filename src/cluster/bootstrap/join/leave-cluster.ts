@@ -1,6 +1,7 @@
 // Removes this server's own etcd member from Raft when the server leaves. `member` caches the local etcd's Raft status.
 
 import { MusterError, errorMessage } from '../../../lib/errors.js'
+import type { EtcdMember } from '../../../store/index.js'
 import { lanAddress } from '../../addresses.js'
 import type { MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
@@ -9,27 +10,40 @@ import type { RaftOperator } from '../raft/raft-operator.js'
 const cause = { reason: 'it left the cluster' }
 
 /**
- * Removes this server from Raft. A leader first transfers leadership and lets the new leader remove it. If it committed
- * its own removal, it could stop before the others learn of the commit, and in a two-server cluster the other would
- * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
+ * Removes this server from Raft, unless it is the last voter. Resolves with whether it was removed.
+ * @throws MusterError STORE_NO_LEADER without a quorum; the membership then remains, and so must the data
  */
-export async function leaveCluster(
-  { self, member, knownServers, rpc, log, admin, recordRaftChange }: MemberContext,
-  raft: RaftOperator,
-): Promise<void> {
+export async function leaveCluster(context: MemberContext, raft: RaftOperator): Promise<boolean> {
+  const { self, member, admin } = context
   await member.poll()
   // While the local etcd does not respond, this is the last list that it returned.
-  const voters = member.members.filter(({ learner }) => !learner)
-  if (voters.length === 1 && voters[0]?.name === self.id) {
-    log.info('the last server of the cluster is leaving')
-    return
+  if (isLastVoter(member.members, self.id)) return false
+  try {
+    return await requestRemoval(context, raft)
+  } catch (error) {
+    // The other servers may have left at the same time.
+    if (member.status !== undefined && isLastVoter(await admin.members(false), self.id)) return false
+    throw error
   }
+}
+
+const isLastVoter = (members: readonly EtcdMember[], id: string): boolean =>
+  members.filter(({ learner }) => !learner).length === 1 && members.some(({ name, learner }) => name === id && !learner)
+
+/**
+ * A leader first transfers leadership and lets the new leader remove it. If it committed its own removal, it could stop
+ * before the others learn of the commit, and in a two-server cluster the other would wait forever.
+ */
+async function requestRemoval(
+  { self, member, knownServers, rpc, log, admin, recordRaftChange }: MemberContext,
+  raft: RaftOperator,
+): Promise<boolean> {
   if (member.status === undefined)
     throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
       hint: "this server's etcd does not respond; stop the server, and run muster force-leave on another one",
     })
   const localMember = member.members.find(({ id }) => id === member.status?.member)
-  if (localMember === undefined) return
+  if (localMember === undefined) return true
   if (member.leader.isSelf) await raft.transferLeader(undefined)
   await member.poll()
   const leader = knownServers.get(member.leaderNodeId)
@@ -45,11 +59,13 @@ export async function leaveCluster(
       leader: leader.name,
       reason: errorMessage(error),
     })
-    // The leader's agent may be down while its etcd runs.
-    if (error.code === 'CLUSTER_UNKNOWN_PEER') return
+    if (error.code === 'CLUSTER_UNKNOWN_PEER') return true
+    // The leader's agent may be down while its etcd runs, or the leader may just have left.
+    if (isLastVoter(await admin.members(true), self.id)) return false
     await admin.remove(localMember.id)
     recordRaftChange('removed', self.id, cause)
   }
+  return true
 }
 
 /**

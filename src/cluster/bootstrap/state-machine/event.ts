@@ -49,8 +49,10 @@ export type JobOutcome =
   | { readonly type: 'pause-elapsed' }
   /** etcd's data was moved aside. */
   | { readonly type: 'data-discarded' }
-  /** This server, a voter, was removed from the Raft configuration. */
-  | { readonly type: 'left-raft' }
+  /** This server, a voter, was removed from the Raft configuration, or else it is the last voter. */
+  | { readonly type: 'left-raft'; readonly isRemoved: boolean }
+  /** This server leaves while it is still a voter: it is the last one, or its etcd has not started yet. */
+  | { readonly type: 'membership-retained' }
   /** The other servers were requested to remove this one, whose join a leave had interrupted. */
   | { readonly type: 'membership-released' }
   /** The other servers were notified that this one has left. */

@@ -4,6 +4,7 @@
 
 import { announceAddress, recordPeerUrl } from '../join/announce-address.js'
 import type { EffectDeps } from './effect-deps.js'
+import { voterClusterOf } from '../formation-record.js'
 import { joinRaft, wasRemoved } from '../join/join-raft.js'
 import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
 import { pause } from '../../../lib/async/pause.js'
@@ -122,13 +123,12 @@ const shutdownJobs = (
   etcdStop: { readonly promise: Promise<void> },
 ): ShutdownJobs => ({
   // A graceful leave, whose failure is reported to the caller.
-  'leave-raft': async () => {
-    await leaveCluster(context, raft)
-    return { type: 'left-raft' }
-  },
+  'leave-raft': async () => ({ type: 'left-raft', isRemoved: await leaveCluster(context, raft) }),
   // A best-effort removal of this server's etcd member, when a leave has interrupted its join.
   'release-membership': async ({ when }) => {
-    if (when === 'always' || context.record.data.joining === true) await releaseMembership(context)
+    const { data } = context.record
+    if (when === 'always' || data.joining === true) await releaseMembership(context)
+    else if (voterClusterOf(data) !== undefined) return { type: 'membership-retained' }
     return { type: 'membership-released' }
   },
   'announce-leave': async () => {

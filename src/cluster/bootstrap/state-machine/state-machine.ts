@@ -181,7 +181,11 @@ const leavingRaft: FormationPhaseHandlers<'leaving-raft'> = {
   ...voterHandlers,
   // Losing membership is expected here. Wait for the outcome of `leave-raft` before acting on it.
   'membership-lost': state => transitionTo(state, pause(delays.failure)),
-  'left-raft': leave,
+  'left-raft': (_, { isRemoved }) => {
+    if (!isRemoved) return leave()
+    const { state, actions } = leave()
+    return transitionTo(state, { do: 'update-record', change: { cluster: undefined, removed: true } }, ...actions)
+  },
   'failed': (state, event) =>
     event.job === 'leave-raft'
       ? transitionTo({ ...state, phase: 'serving' }, completeCall('leave', event.error))
@@ -212,6 +216,12 @@ function onJobDoneWhileLeaving(state: LeavingState, event: JobOutcome): Formatio
 
 const leaving: FormationPhaseHandlers<'leaving'> = {
   ...onAnyOutcome(onJobDoneWhileLeaving),
+  'membership-retained': () =>
+    transitionTo(
+      { phase: 'left' },
+      { do: 'log', level: 'info', message: 'this server is still a voter, so it retains its data for the next start' },
+      completeCall('leave'),
+    ),
   'membership-released': () =>
     transitionTo({ phase: 'leaving', stage: 'announcing-leave' }, run({ do: 'announce-leave' })),
   'leave-announced': () => transitionTo({ phase: 'leaving', stage: 'discarding-data' }, run({ do: 'discard-data' })),
@@ -222,14 +232,7 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
           { phase: 'left' },
           {
             do: 'update-record',
-            change: {
-              left: true,
-              cluster: undefined,
-              peerUrl: undefined,
-              joining: undefined,
-              removed: undefined,
-              bootstrap: {},
-            },
+            change: { left: true, cluster: undefined, peerUrl: undefined, joining: undefined, bootstrap: {} },
           },
           { do: 'log', level: 'info', message: 'left the cluster' },
           completeCall('leave'),

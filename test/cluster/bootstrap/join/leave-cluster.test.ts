@@ -9,7 +9,7 @@ void t.test('only the last voter leaves without being removed from Raft', async 
     const member = { poll: () => Promise.resolve(), members, status: undefined }
     return leaveCluster({ self: { id: 'self' }, member, log: new RecordingLog() } as never, {} as never)
   }
-  await t.resolves(leaveAmong('self'))
+  t.equal(await leaveAmong('self'), false)
   await t.rejects(leaveAmong('self', 'other'), { code: 'STORE_NO_LEADER' })
   await t.rejects(leaveAmong('other'), { code: 'STORE_NO_LEADER' })
 })
