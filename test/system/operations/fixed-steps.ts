@@ -25,6 +25,7 @@ const machineSteps = `
 
 const serverSteps = `
   fill-quota m4 enable; fill-quota m4 disable; full-disk m2; read-only-disk m3
+  lose-store m1 power-cut; leave-all m3 starts-last
   remove m2; rejoin m2; transfer-leader; restore-first-snapshot; add-datacenter; restart-remote r1; snapshot
   start-lock m4 m5; lose-all-servers same-address; stop-lock m4 &; stop-lock m5; lose-majority m2 return
   remove-datacenter; rotate-key; restart-all servers power-cut; reinstall m2 Server2; rename-server m1 server4

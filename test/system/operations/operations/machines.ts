@@ -7,7 +7,7 @@ import { deployKeys, editInitFile, waitForServers } from '../procedures.js'
 const ways = ['clean', 'power-cut']
 const dispensable = (model: Model) => upgraded(model).filter(one => isDispensable(model, one))
 
-function interrupt(model: Model, host: string): void {
+export function interrupt(model: Model, host: string): void {
   readFiles(stateOf(model, host))
   model.interrupted.add(host)
 }

@@ -1,4 +1,4 @@
-// Servers that are lost together, cloned or renamed.
+// Servers that leave or are lost together, lose their data, or are cloned or renamed.
 import { until } from '../../../support/until.js'
 import {
   addCopy,
@@ -18,6 +18,7 @@ import { editInitFile, initFile, install, join, replaceServers, waitForServers }
 import type { ChangeEntry } from '../rules/changes.js'
 import { voterDifferences } from '../rules/state.js'
 import { rename, renameMachine, spellingsOf } from './enrollment.js'
+import { interrupt, waitIfServer } from './machines.js'
 
 const servers = (model: Model) => (areServersCurrent(model) ? members(model, 'server') : [])
 
@@ -67,6 +68,46 @@ export const serverOperations: readonly Operation[] = [
         await fleet.machine(host).sh('muster ready -wait=2m')
       }
       return waitForServers(fleet, after)
+    },
+  },
+  {
+    // The server that leaves last has the data. It is started before or after the others.
+    name: 'leave-all',
+    weight: 2,
+    waits: true,
+    choices: model => combinations(hostsOf(servers(model)), ['starts-first', 'starts-last']),
+    apply: model => {
+      for (const { host } of members(model, 'server')) interrupt(model, host)
+    },
+    run: async ({ fleet, after }, lastHost, order) => {
+      const last = fleet.machine(lastHost)
+      const others = hostsOf(members(after, 'server'))
+        .filter(host => host !== lastHost)
+        .map(host => fleet.machine(host))
+      for (const server of [...others, last]) {
+        await server.sh('muster leave', { token: fleet.managementToken })
+        await until('the agent has exited', () => !server.agent.running)
+      }
+      for (const server of order === 'starts-first' ? [last, ...others] : [...others, last]) await server.start()
+      // The addresses with which a server once joined may be gone. Its hint then names this command.
+      for (const server of others) await server.sh(`muster ready -wait=20s || muster join ${last.host.address}`)
+      for (const server of [last, ...others]) await server.sh('muster ready -wait=1m')
+      await waitForServers(fleet, after)
+    },
+  },
+  {
+    name: 'lose-store',
+    weight: 2,
+    waits: true,
+    choices: model =>
+      combinations(hostsOf(servers(model).filter(one => isDispensable(model, one))), ['SIGTERM', 'power-cut']),
+    apply: interrupt,
+    run: async (context, host, way) => {
+      const server = context.fleet.machine(host)
+      await (way === 'SIGTERM' ? server.stop() : server.cutPower())
+      await server.sh('rm -r data/etcd')
+      await (way === 'SIGTERM' ? server.start() : server.boot())
+      await waitIfServer(context, host)
     },
   },
   {
