@@ -50,7 +50,7 @@ export interface DaemonOptions {
   readonly logs: LogHub
   readonly moveFailures: MoveFailures
   /** What earlier runs in this process have done. */
-  readonly history: { hasChangedAddress: boolean }
+  readonly history: { hasChangedAddress: boolean; isDamaged?: boolean }
   /** Whether a service manager runs the agent, so that the machine may still be booting. */
   readonly isService: boolean
   /** Whether other agents run in this process, as in a simulation. The agent then has no metrics of the process. */
@@ -201,7 +201,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     configPaths: config.paths,
     readsAnyName: config.format !== undefined,
     watchNode: role.watchNode ?? watchCatalogNode(catalog),
-    acl: callers && { callerOf: secret => callers.of(secret), catalog: settings.server ? catalog : undefined },
+    acl: callers && { callerOf: secret => callers.of(secret), catalog: role.forward.servers ? undefined : catalog },
     target: role.syncTarget,
     isStoreFailing: role.isStoreFailing,
     tokens,
@@ -325,6 +325,12 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const listeners = new ClientListeners({ settings, dns, http, clock, log, onResolved })
   problems.add(listeners.problems)
   closers.add('listeners', () => listeners.close())
+  closers.onClosing(() => {
+    // A server that has just found its copy damaged must not end its blocking queries with results from that copy.
+    if (options.history.isDamaged !== true || role.forward.servers !== undefined) return
+    http.dropConnections()
+    void listeners.close()
+  })
   await listeners.start(options.isService)
   await role.start()
   const memberLog = logMembers({ self: nodeId, membership, catalog, clock, log: log.child('cluster') })

@@ -18,6 +18,7 @@ export { ClientMembership, type ClientMembershipOptions } from './client/client-
 export { heartbeat, isPermanentRejection } from './client/heartbeats.js'
 export type { ClusterChange } from './client/cluster-change.js'
 export { KnownAddresses } from './client/known-addresses.js'
+export { MemberListCache } from './client/member-list.js'
 export { ServerPool } from './client/server-pool.js'
 export { serversFile } from './client/servers-file.js'
 export { registerSyncHandlers, remoteSyncTarget } from './client/sync.js'

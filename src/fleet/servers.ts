@@ -1,4 +1,5 @@
 import type { AclAuthorizer } from '../model/acl/access.js'
+import { damagedTag } from '../model/catalog/health.js'
 import type { BackupsStatus, ServersStatus, UnhealthyServer } from '../model/fleet-status.js'
 import { absentSince, canSeeAgent, timeText, type FleetFacts } from './facts.js'
 
@@ -35,6 +36,7 @@ function statusOf({ catalog, responses }: FleetFacts, id: string): UnhealthyServ
   const member = catalog.members.get(id)
   if (member?.state === 'failed') return 'failed'
   if (!responses.has(id)) return member?.absence?.reason === 'restarting' ? 'restarting' : 'unresponsive'
+  if (member !== undefined && damagedTag in member.tags) return 'damaged'
   const own = responses.get(id)?.reports.find(held => held.id === id)
   const codes = own?.report.problems.map(({ code }) => code) ?? []
   if (codes.includes('store-unwritable')) return 'store-unwritable'

@@ -34,6 +34,7 @@ const serverTexts: Readonly<Record<UnhealthyServer['Status'], string>> = {
   'unresponsive': 'does not respond',
   'no-leader': 'has no leader',
   'store-unwritable': 'cannot write to its store',
+  'damaged': 'has damaged data',
 }
 
 function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy }, Time }: StatusParts): string {

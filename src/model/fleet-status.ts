@@ -3,7 +3,7 @@
 export interface UnhealthyServer {
   /** `a server` for a caller that may not read the name. */
   readonly Node: string
-  readonly Status: 'failed' | 'restarting' | 'unresponsive' | 'no-leader' | 'store-unwritable'
+  readonly Status: 'failed' | 'restarting' | 'unresponsive' | 'no-leader' | 'store-unwritable' | 'damaged'
   readonly Since?: string | undefined
 }
 

@@ -4,14 +4,14 @@ import path from 'node:path'
 /** bbolt's page size, which is that of the machine, is in its first page. */
 const pageSizeOffset = 24
 
-/** @param dataFolder the `--data-dir` of an etcd that is stopped */
+/** @param dataFolder the `--data-dir` of an etcd that is stopped or paused */
 function editDatabase(dataFolder: string, text: string, edit: (database: Buffer, offset: number) => void): void {
   const file = path.join(dataFolder, 'member', 'snap', 'db')
   const database = fs.readFileSync(file)
   if (!database.includes(text)) throw new Error(`${file} does not contain "${text}"`)
   // Free pages can have old copies of the text.
   for (let at = database.indexOf(text); at !== -1; at = database.indexOf(text, at + 1)) edit(database, at)
-  fs.writeFileSync(file, database)
+  fs.writeFileSync(file, database, { flag: 'r+' })
 }
 
 /** Flips the lowest bit of the last character of a stored text. */

@@ -63,6 +63,8 @@ export interface AgentRpc {
   readonly server: RpcServer
   /** Connects to servers in this datacenter. */
   readonly client: RpcClient
+  /** Like `client`, but its calls never prove that this agent is a server. */
+  readonly asClientAgent: RpcClient
   /** Connects to servers in other datacenters. */
   readonly remote: RpcClient
   /** Connects to any agent. */
@@ -96,7 +98,7 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
   })
   const guard = new ClusterGuard({ isServer: settings.server, clock: deps.clock, log: deps.log.child('cluster') })
   const rejections = new RecentFailures(deps.clock, rejectionTtlMs)
-  const { client, remote, agentRpc, wanGuard } = openClients(deps, { isServer: settings.server, key, guard })
+  const clients = openClients(deps, { isServer: settings.server, key, guard })
   let server: RpcServer
   try {
     server = await listen(settings, deps, { access, guard, rejections, bindPorts: settings.enrollment !== 'pending' })
@@ -112,19 +114,19 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
     server = await listen(settings, deps, { access, guard, rejections, bindPorts: false })
   }
-  return { server, client, remote, agentRpc, rejections, access, key, guard, wanGuard }
+  return { ...clients, server, rejections, access, key, guard }
 }
 
 function openClients(
   { clock, log, closers, identity }: AgentRpcDeps,
   { isServer, key, guard }: { readonly isServer: boolean; readonly key: ClusterKey; readonly guard: ClusterGuard },
-): Pick<AgentRpc, 'client' | 'remote' | 'agentRpc' | 'wanGuard'> {
+): Pick<AgentRpc, 'client' | 'asClientAgent' | 'remote' | 'agentRpc' | 'wanGuard'> {
   const wanGuard = new ClusterGuard({ isServer, clock, log: log.child('wan') })
-  const open = (trusted: Trusted, clientGuard: ClusterGuard | undefined): RpcClient => {
+  const open = (trusted: Trusted, clientGuard: ClusterGuard | undefined, proves = isServer): RpcClient => {
     const client = createRpcClient({
       clock,
       guard: clientGuard,
-      ...(isServer && { prove: key.prove }),
+      ...(proves && { prove: key.prove }),
       ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
     })
     closers.add(`calls to ${trusted}`, () => {
@@ -132,10 +134,12 @@ function openClients(
     })
     return client
   }
+  const asClientAgent = open('servers', guard, false)
   return {
     // Calls between servers have no guard, because servers call each other before they have a catalog. They compare the
     // ID of their etcd cluster instead.
-    client: open('servers', isServer ? undefined : guard),
+    client: isServer ? open('servers', undefined) : asClientAgent,
+    asClientAgent,
     remote: open('remote-servers', wanGuard),
     agentRpc: open('agents', guard),
     wanGuard,

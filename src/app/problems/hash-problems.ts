@@ -6,13 +6,14 @@ type Servers = HashDifference['suspects']
 
 const hiddenName = 'a server'
 
-/** The servers whose etcd data differs from that of the others. */
+/**
+ * The servers whose etcd data differs from that of the others.
+ * @param damaged this server, if an earlier comparison has shown that its data is damaged
+ */
 export const hashProblems =
-  (current: () => HashDifference | undefined): ProblemSource =>
+  (current: () => HashDifference | undefined, damaged?: Servers[number]): ProblemSource =>
   ({ authorizer }) => {
-    const difference = current()
-    if (difference === undefined) return []
-    const { suspects, majority, voterCount } = difference
+    const { suspects = [], majority = [], voterCount = 0 } = current() ?? {}
     const namesOf = (servers: Servers): string =>
       servers.map(({ node }) => (authorizer.allows('node', 'read', node) ? node : hiddenName)).join(', ')
     const about = (servers: Servers): Pick<Problem, 'code' | 'subject' | 'visibility'> => ({
@@ -23,23 +24,23 @@ export const hashProblems =
         otherwise: hiddenName,
       }),
     })
-    if (majority.length === 0) {
+    if (suspects.length > 0 && majority.length === 0 && damaged === undefined) {
       const cause = `the etcd data of these servers differs, and no majority shows which copy is damaged: ${namesOf(suspects)}`
       return [{ ...about(suspects), cause, remedy: suspects.length < voterCount ? breakTieRemedy : chooseCopyRemedy }]
     }
-    return suspects.map(suspect => {
+    const others = majority.length === 0 ? [] : suspects.filter(({ id }) => id !== damaged?.id)
+    return [...(damaged ? [damaged] : []), ...others].map(suspect => {
       const name = namesOf([suspect])
       return {
         ...about([suspect]),
-        cause: `the etcd data of ${name} differs from that of the majority (${namesOf(majority)}), so it is probably damaged, and ${name} may serve wrong values`,
+        cause: `the etcd data of ${name} differs from that of the majority, so it is probably damaged`,
         remedy: replaceCopyRemedy(name, name === hiddenName ? 'NODE_ID' : suspect.id),
       }
     })
   }
 
-/** The operator must not just remove the data: the first server of a cluster would start as an empty single server. */
 const replaceCopyRemedy = (name: string, id: string): string =>
-  `while the other servers run, stop the agent on ${name}, run "muster operator raft remove-peer -id=${id}" on another server (with ACLs, with a management token), and start the agent again; it then moves its data aside and copies that of the others. Then take a new snapshot, because those of ${name} may contain the damage`
+  `while all servers run, run "muster operator raft remove-peer -id=${id}" on any of them (with ACLs, with a management token); ${name} then moves its data aside and copies that of the others. Then take a new snapshot, because those of ${name} may contain the damage`
 
 const breakTieRemedy =
   'start the servers that are down, and upgrade those that run muster 0.7 or earlier; this problem then names the damaged server'

@@ -3,6 +3,8 @@
 import type { Membership } from '../../cluster/index.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import type { Store } from '../../store/index.js'
+import { openDamageMark, type DamageDeps } from './damage-mark.js'
+import { damagedServerRole } from './damaged-server.js'
 import { externalEtcdBackend } from './external-etcd-server.js'
 import { acceptSecondServer, logIfEtcdMissing } from './move-to-etcd.js'
 import { raftBackend } from './raft-server.js'
@@ -16,9 +18,7 @@ export { ClusterInit } from '../../setup/index.js'
 export { guardEmptyStart } from '../startup/empty-start.js'
 export { openSingleServerStore } from './single-server.js'
 
-interface RoleChanges extends RevertDeps {
-  readonly restart: () => void
-}
+type RoleChanges = RevertDeps & DamageDeps
 
 /** Opens the role of a single server if it has a store, or else that of a cluster server. */
 export async function openRole(
@@ -30,7 +30,9 @@ export async function openRole(
   if (deps.settings.engine === 'external') return serverRole(deps, externalEtcdBackend(deps))
   // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
   await etcdVersion(deps.settings.etcd.program)
-  return serverRole(deps, raftBackend(deps, options))
+  const damage = openDamageMark(deps, options)
+  const role = serverRole(deps, raftBackend(deps, options, damage))
+  return damage.isDamaged ? damagedServerRole(deps, role) : role
 }
 
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */

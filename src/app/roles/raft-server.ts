@@ -3,9 +3,11 @@ import { deferred } from '../../lib/async/deferred.js'
 import type { Catalog } from '../../catalog/index.js'
 import { catalogAutopilotStore, EtcdFailover, openFormation, type OpenedFormation } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import { damagedTag } from '../../model/catalog/health.js'
 import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
 import { revertToSingleServer, type RevertDeps } from './revert-to-single-server.js'
+import type { DamageMark } from './damage-mark.js'
 import type { RoleDeps } from './role.js'
 import { divergedDataProblems, etcdProcessProblems, peerProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
@@ -26,7 +28,7 @@ const storeCloseTimeoutMs = 2000
 type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 
 /** A server in a cluster where each server runs its own etcd. */
-export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
+export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMark): ServerBackend {
   const { settings, nodeId, rpc, clock, log, closers } = deps
   const { cluster } = settings
   const quota = openEtcdQuota(deps)
@@ -77,6 +79,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     catalog,
     ...(settings.acl.enabled && { enrollmentBarrier: () => catalog.barrier() }),
     memberStatus: id => statusOf(catalog, id),
+    isDamaged: id => (id === nodeId ? damage.isDamaged : damagedTag in (catalog.members.get(id)?.tags ?? {})),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
   })
   closers.add('formation', () => formation.close())
@@ -103,7 +106,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
   )
   startFailover(deps, formation, process)
-  startHashComparison(deps, { catalog, formation, etcdProcess: process, restart: move.restart })
+  startHashComparison(deps, { catalog, formation, etcdProcess: process, damage, restart: move.restart })
   const quorum = openQuorum(deps, catalog)
   const readiness = readinessSourceFrom(deps, () => ({
     state: formation.state,
@@ -128,7 +131,10 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     formation,
     readiness,
     start: () => formation.started,
-    lastContact: () => (formation.leader.address === '' ? (quorum.msSinceContact ?? 0) : quorum.age),
+    lastContact: () => {
+      if (damage.isDamaged) return Infinity
+      return formation.leader.address === '' ? (quorum.msSinceContact ?? 0) : quorum.age
+    },
   }
 }
 

@@ -1,30 +1,42 @@
 import type { Catalog } from '../../catalog/index.js'
 import { HashMonitor, type Formation } from '../../cluster/index.js'
+import type { MessageReader } from '../../cluster/rpc/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import { EtcdHasher } from '../../store/index.js'
 import { hashProblems } from '../problems/hash-problems.js'
+import type { DamageMark } from './damage-mark.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
 
-const method = 'servers/hash'
+const methods = { hash: 'servers/hash', compare: 'servers/compare-hashes' }
 const callTimeoutMs = 60_000
 
 interface HashSources {
   readonly catalog: Catalog
   readonly formation: Pick<Formation, 'operator' | 'servers'>
   readonly etcdProcess: Pick<EtcdProcess, 'endpoint' | 'onState'>
+  readonly damage: DamageMark
   /** Restarts the agent within its process. */
   readonly restart: () => void
 }
 
 /** Serves the hash of this server's etcd data to the other servers, and compares it with theirs. */
 export function startHashComparison(deps: RoleDeps, sources: HashSources): void {
-  const { catalog, formation, etcdProcess, restart } = sources
-  const { nodeId, problems, clock, log, closers } = deps
+  const { catalog, formation, etcdProcess, damage, restart } = sources
+  const { settings, nodeId, problems, clock, log, closers } = deps
   const hasher = new EtcdHasher({ endpoints: [etcdProcess.endpoint] })
   const calls = new ServerCalls(deps, catalog)
-  calls.handle(method, request => hasher.hashAt(request.number('revision')))
+  calls.handle(methods.hash, request => hasher.hashAt(request.number('revision')))
+  calls.handle(methods.compare, () => {
+    if (monitor.difference === undefined) monitor.compareSoon()
+    return {}
+  })
+  const call = async (id: string, method: string, body: object): Promise<MessageReader | undefined> => {
+    // The address in the catalog may be what is damaged.
+    const server = formation.servers().find(known => known.id === id)
+    return server && calls.call(server, method, body, callTimeoutMs)
+  }
   const monitor = new HashMonitor({
     prepare: async () => {
       // The other servers accept calls only with the cluster key, which is in the catalog.
@@ -36,13 +48,16 @@ export function startHashComparison(deps: RoleDeps, sources: HashSources): void 
     },
     hashOf: async ({ id }, revision) => {
       if (id === nodeId) return hasher.hashAt(revision)
-      // The address in the catalog may be what is damaged.
-      const server = formation.servers().find(known => known.id === id)
-      const response = server && (await calls.call(server, method, { revision }, callTimeoutMs))
+      const response = await call(id, methods.hash, { revision })
       return response && { hash: response.number('hash'), compactRevision: response.number('compactRevision') }
     },
+    onCompared: ({ id }, differs) => {
+      if (id === nodeId) damage.update(differs)
+      // That server would otherwise serve its copy until its own next round. Each round repeats this call.
+      else if (differs) call(id, methods.compare, {}).catch(() => undefined)
+    },
     onRepaired: id => {
-      if (id !== nodeId) return
+      if (id !== nodeId || damage.isDamaged) return
       // The catalog in memory was loaded from the damaged copy, and no event corrects it.
       log.info("this server's etcd data was replaced; restarting to load the catalog again")
       restart()
@@ -53,7 +68,9 @@ export function startHashComparison(deps: RoleDeps, sources: HashSources): void 
   etcdProcess.onState(state => {
     if (state === 'running') monitor.compareSoon()
   })
-  problems.add(hashProblems(() => monitor.difference))
+  problems.add(
+    hashProblems(() => monitor.difference, damage.isDamaged ? { id: nodeId, node: settings.nodeName } : undefined),
+  )
   closers.add('hash comparison', () => {
     monitor.close()
     hasher.close()

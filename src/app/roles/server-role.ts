@@ -157,6 +157,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     unreadableEntryProblems(catalog),
     outdatedProblems(() => knownAgents(membership, datacenter)),
   )
+  const isDamaged = backend.formation?.isDamaged(nodeId) === true
   const snapshots = openSnapshots(deps, catalog, clusterId, membership)
 
   // The coordinates of this server and of the client agents are written in batches.
@@ -263,7 +264,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()
-      snapshots.start()
+      if (!isDamaged) snapshots.start()
     },
   }
 }

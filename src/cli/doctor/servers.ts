@@ -25,6 +25,8 @@ export async function examineServers({ client, isReachable }: AgentContext): Pro
   const unhealthy = objectsOf(Unhealthy).filter(({ Status }) => Status !== 'store-unwritable')
   if (unhealthy.length === 0) return []
   const areAllRunning = unhealthy.every(({ Status }) => Status === 'no-leader')
-  const remedy = remedies[areAllRunning ? 'running' : Number(FailureTolerance) < 0 ? 'majority' : 'minority']
+  const remedy = unhealthy.every(({ Status }) => Status === 'damaged')
+    ? 'run "muster doctor" on the damaged server, which prints the steps'
+    : remedies[areAllRunning ? 'running' : Number(FailureTolerance) < 0 ? 'majority' : 'minority']
   return [{ topic: 'servers', state: 'warning', message: printable(String(fieldsOf(Summary).Servers)), remedy }]
 }

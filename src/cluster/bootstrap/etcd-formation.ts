@@ -41,7 +41,7 @@ export class EtcdFormation implements OpenedFormation {
     const deps = (this.#deps = createFormationDeps(options, () => {
       if (this.#cluster === undefined) return
       if (checkFirstMajority(deps.context)) store.open()
-      void deps.leaderTasks.tick(deps.context.member)
+      void deps.leaderTasks.tick()
     }))
     const { context } = deps
     this.#registerHandlers(options)
@@ -99,6 +99,9 @@ export class EtcdFormation implements OpenedFormation {
   }
   isReachable(id: string): boolean {
     return this.#deps.context.knownServers.isReachable(id)
+  }
+  isDamaged(id: string): boolean {
+    return this.#deps.context.isDamaged(id)
   }
   peers(): readonly string[] {
     return this.#deps.context.member.peers()

@@ -20,47 +20,10 @@ import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-
 import type { FormationOptions } from './options.js'
 import { LocalEtcdMember } from './raft/local-member.js'
 import { RaftOperator } from './raft/raft-operator.js'
+import { RaftLeaderTasks } from './raft/leader-tasks.js'
 import { serversInCatalog, withVoterNames } from './raft/voter-names.js'
 import { ClusterSearch } from './discovery/cluster-search.js'
 import { PeerSecurityUpdater } from './encryption/peer-security-updater.js'
-
-/** Runs autopilot, the promotion of learners and the rollout of etcd peer TLS changes, one round at a time. */
-class RaftLeaderTasks {
-  readonly #autopilot: Autopilot
-  readonly #learners: Learners
-  readonly #security: PeerSecurityUpdater
-  #running = false
-  #isPromoting = false
-
-  constructor(autopilot: Autopilot, learners: Learners, security: PeerSecurityUpdater) {
-    this.#autopilot = autopilot
-    this.#learners = learners
-    this.#security = security
-  }
-
-  async tick(member: LocalEtcdMember): Promise<void> {
-    void this.#promote(member)
-    if (this.#running) return
-    this.#running = true
-    try {
-      await this.#autopilot.tick(member.leadingSince)
-      if (member.leader.isSelf) await this.#security.tick()
-    } finally {
-      this.#running = false
-    }
-  }
-
-  /** Does not wait for autopilot, whose checks take seconds while a server is down. */
-  async #promote(member: LocalEtcdMember): Promise<void> {
-    if (this.#isPromoting || !member.leader.isSelf) return
-    this.#isPromoting = true
-    try {
-      await this.#learners.tick(member.members)
-    } finally {
-      this.#isPromoting = false
-    }
-  }
-}
 
 /** The components that the formation state machine acts on. */
 export interface FormationDeps {
@@ -138,6 +101,7 @@ const createMemberContext = (
   admin,
   member,
   knownServers: group.knownServers,
+  isDamaged: options.isDamaged ?? (() => false),
   record: group.record,
   failures: new RecentFailures(options.clock, failureTtlMs),
   rpc: options.client,
@@ -174,7 +138,7 @@ function createRaftOperations(
     holdTimeout,
     etcdResponds = address => options.etcdProcess.isPeerReachable(address),
   } = options
-  const { self, admin, member, knownServers, rpc, clock, log, recordRaftChange } = context
+  const { self, admin, member, knownServers, isDamaged, rpc, clock, log, recordRaftChange } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(context) : readServerRaftStatus(await callStatusRpc(context, id))
   const msSinceContact = (id: string): number | undefined => knownServers.msSinceContact(id)
@@ -185,6 +149,7 @@ function createRaftOperations(
     servers: () => member.raftServers(),
     knownServer: id => knownServers.get(id),
     memberStatus: id => options.memberStatus?.(id) ?? (isRejected(options, context, id) ? 'left' : undefined),
+    isDamaged,
     msSinceContact,
     remove: id => raft.remove(id, { reason: 'autopilot removes dead servers' }),
     etcdResponds: ({ address }) => etcdResponds(address),
@@ -195,6 +160,7 @@ function createRaftOperations(
     admin,
     member,
     knownServers,
+    isDamaged,
     rpc,
     clock,
     autopilot,
@@ -218,7 +184,7 @@ function createRaftOperations(
     raftStatus: fetchRaftStatus,
     moveLeader: to => raft.transferLeaderFromHere(to),
   })
-  return { raft, leaderTasks: new RaftLeaderTasks(autopilot, learners, security) }
+  return { raft, leaderTasks: new RaftLeaderTasks({ context, raft, autopilot, learners, security }) }
 }
 
 /** Autopilot removes such a voter like one that has left. It may have been replaced while it was down. */

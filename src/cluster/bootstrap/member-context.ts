@@ -27,6 +27,8 @@ export interface MemberContext {
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
   readonly knownServers: KnownLanServers
+  /** Whether a server's copy of the data is known to be damaged. */
+  readonly isDamaged: (id: string) => boolean
   /** The state persisted in `servers.json`: cluster ID, bootstrap vote and known servers. */
   readonly record: FormationRecord
   /** Why the last attempt to bootstrap or join has failed or is waiting (`job`), or etcd may not start. */

@@ -60,6 +60,8 @@ export interface FormationOptions {
   readonly autopilotStore: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
+  /** Whether a server's copy of the data is known to be damaged. */
+  readonly isDamaged?: (id: string) => boolean
   /** The state that decides who may be in Raft. */
   readonly catalog?: CatalogReads
   /** Resolves once `catalog` reflects all committed removals. Absent without ACLs. */

@@ -46,6 +46,8 @@ export interface Formation {
   servers(): readonly ServerInfo[]
   /** Whether a known server responded recently. Used for the member list before the catalog is loaded. */
   isReachable(id: string): boolean
+  /** Whether a server's copy of the data is known to be damaged. Such a server votes, but neither leads nor serves. */
+  isDamaged(id: string): boolean
   /**
    * The leader's Raft address (`ip:port`, or '' if there is none) and whether it is this server. Cached, so it never
    * blocks.

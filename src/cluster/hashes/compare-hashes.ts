@@ -58,6 +58,15 @@ export function afterRound(state: ComparisonState, round: HashRound | undefined)
   return { difference, incompleteRounds: state.incompleteRounds + 1 }
 }
 
+/** Whether a voter's data differs from that of a majority of all voters. Undefined if the round does not show that. */
+export function differsFromMajority({ voters, hashes }: HashRound, id: string): boolean | undefined {
+  if (voters.length === 1) return false
+  const own = hashes.find(({ voter }) => voter.id === id)
+  const comparable = hashes.filter(({ compactRevision }) => compactRevision === own?.compactRevision)
+  const [largest = []] = largestFirst(comparable, ({ hash }) => hash)
+  return largest.length > voters.length / 2 ? !largest.some(hash => hash === own) : undefined
+}
+
 /** @param hashMs how long the slowest server took to return its hash */
 export function nextRoundDelay({ difference, incompleteRounds }: ComparisonState, hashMs: number): number {
   const leastMs = hashMs * pausePerHashTime

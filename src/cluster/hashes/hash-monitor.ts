@@ -4,6 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { EtcdHash } from '../../store/index.js'
 import {
   afterRound,
+  differsFromMajority,
   initialComparison,
   nextRoundDelay,
   type HashDifference,
@@ -17,6 +18,8 @@ export interface HashMonitorDeps {
   readonly prepare: () => Promise<{ readonly revision: number; readonly voters: readonly Voter[] }>
   /** Resolves to undefined if the server's release cannot hash its data. */
   readonly hashOf: (voter: Voter, revision: number) => Promise<EtcdHash | undefined>
+  /** Called after each round, for each voter whose data could be compared with that of a majority. */
+  readonly onCompared: (voter: Voter, differs: boolean) => void
   /** Called with the ID of each server that was in the minority, and whose data no longer differs. */
   readonly onRepaired: (id: string) => void
   readonly clock: Clock
@@ -27,8 +30,8 @@ export interface HashMonitorDeps {
 const startDelayMs = 1000
 
 /**
- * Compares the etcd data of the voters. It only reports a difference. etcd's own checks are not used, because their
- * alarm stops all members, and does not name the damaged one.
+ * Compares the etcd data of the voters. etcd's own checks are not used, because their alarm stops all members, and does
+ * not name the damaged one.
  */
 export class HashMonitor {
   readonly #deps: HashMonitorDeps
@@ -81,9 +84,17 @@ export class HashMonitor {
     else if (suspects !== before)
       log.error("the servers' etcd data differs", { suspects, remedy: '"muster doctor" prints the steps' })
     this.#schedule(nextRoundDelay(this.#state, result?.hashMs ?? 0))
+    if (result !== undefined) this.#report(result.round)
     if (earlier === undefined || earlier.majority.length === 0) return
     for (const { id } of earlier.suspects)
       if (this.difference?.suspects.some(suspect => suspect.id === id) !== true) this.#deps.onRepaired(id)
+  }
+
+  #report(round: HashRound): void {
+    for (const voter of round.voters) {
+      const differs = differsFromMajority(round, voter.id)
+      if (differs !== undefined) this.#deps.onCompared(voter, differs)
+    }
   }
 
   async #collect(): Promise<{ readonly round: HashRound; readonly hashMs: number }> {

@@ -18,6 +18,7 @@ import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
 import { byName, wanMember } from '../member-entries.js'
 import { machineFields } from './machine-fields.js'
+import { damagedTag } from '../../model/catalog/health.js'
 import { serverTags } from '../member-tags.js'
 import { MemberLists } from './member-lists.js'
 import { OverloadMonitor } from './overload-monitor.js'
@@ -302,8 +303,12 @@ export class ClusterMembership implements Membership {
   }
 
   #ownHeartbeat() {
-    const { self, expect, probeKey, machine } = this.#options
+    const { self, expect, formation, probeKey, machine } = this.#options
     const isClone = isCloneError(this.conflict)
-    return { info: self(), tags: serverTags(self(), expect), probeKey, isClone, ...machineFields(machine) }
+    const tags = {
+      ...serverTags(self(), expect),
+      ...(formation?.isDamaged(self().id) === true && { [damagedTag]: '1' }),
+    }
+    return { info: self(), tags, probeKey, isClone, ...machineFields(machine) }
   }
 }

@@ -43,16 +43,17 @@ const singleServerElection = (self: () => ServerInfo): Election => ({
 /**
  * Elects the server whose etcd is the Raft leader. If that agent is killed, its etcd keeps leading, and the live server
  * with the lowest node ID takes over the leader tasks. A server is live while its heartbeats maintain its leased key in
- * the catalog.
+ * the catalog. A server with damaged data never runs the tasks.
  * @param formation manages this server's etcd member and knows the Raft leader
  */
 export function raftElection(formation: Formation, catalog: CatalogReads, self: () => ServerInfo): Election {
   const effectiveLeader = (): ServerInfo | undefined => {
     const { address, isSelf: isLeader } = formation.leader
     if (address === '') return undefined
-    if (isLeader) return self()
+    if (isLeader && !formation.isDamaged(self().id)) return self()
     const raftLeader = formation.servers().find(server => raftAddress(server) === address)
-    const isAlive = ({ id }: { readonly id: string }): boolean => catalog.livenessMarkers.get(id) !== undefined
+    const isAlive = ({ id }: { readonly id: string }): boolean =>
+      catalog.livenessMarkers.get(id) !== undefined && !formation.isDamaged(id)
     if (!catalog.loaded || (raftLeader !== undefined && isAlive(raftLeader))) return raftLeader
     return (
       formation
@@ -63,7 +64,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
   }
   return {
     get isLeader() {
-      return effectiveLeader()?.id === self().id
+      return effectiveLeader()?.id === self().id && !formation.isDamaged(self().id)
     },
     isPermanent: false,
     leaderAddress: () => {

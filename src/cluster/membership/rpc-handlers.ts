@@ -46,6 +46,7 @@ const operatorAccess: RpcRequirements = {
   from: 'agents',
   requires: { resource: 'operator', access: 'write' },
   filtersBy: 'nothing',
+  rejectDuringFailover: true,
 }
 
 /** Registers a server's RPCs for heartbeat, list, leave, restart, force-leave, session renewal and handshake. */
@@ -81,10 +82,14 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
       memberCounts: { members: members.count, failed: members.countOf('failed'), left: members.countOf('left') },
     }
   })
-  server.handle(memberMethods.list, requiresNodeWrite, (body): Promise<MemberListResponse> => {
-    assertNotLeft()
-    return Promise.resolve(lists.respond(readMemberListRequest(body)))
-  })
+  server.handle(
+    memberMethods.list,
+    { ...requiresNodeWrite, rejectDuringFailover: true },
+    (body): Promise<MemberListResponse> => {
+      assertNotLeft()
+      return Promise.resolve(lists.respond(readMemberListRequest(body)))
+    },
+  )
   const authorizedId = async (body: unknown, { authorize }: RpcCaller): Promise<string> => {
     assertNotLeft()
     const id = readId(body)

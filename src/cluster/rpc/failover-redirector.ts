@@ -41,7 +41,9 @@ export class FailoverRedirector {
    */
   async admitRpc(response: ServedResponse, isStream: boolean): Promise<void> {
     if (await this.#failover.check())
-      throw new MusterError('CLUSTER_UNREACHABLE', "this server's etcd is down or has no leader", { status: 503 })
+      throw new MusterError('CLUSTER_UNREACHABLE', "this server's etcd is down, is damaged or has no leader", {
+        status: 503,
+      })
     if (isStream) this.#track(response)
   }
 

@@ -65,6 +65,7 @@ class HttpRpcServer implements RpcServer {
   readonly #memory: FairQuota
   #ports = { lan: 0, wan: 0 }
   #enroll: EnrollmentHandler | undefined
+  #failover: Failover | undefined
   #perClient: number
   readonly #acceptQueue: AcceptQueue
   readonly #deferrableLoad: DeferrableLoad
@@ -106,6 +107,7 @@ class HttpRpcServer implements RpcServer {
   }
 
   setFailover(failover: Failover): void {
+    this.#failover = failover
     this.#methods.redirector = this.#forwarded.redirector = new FailoverRedirector(failover)
   }
 
@@ -159,7 +161,7 @@ class HttpRpcServer implements RpcServer {
       clock,
       memory: this.#memory,
       connectionsPerClient: () => this.#perClient,
-      enrollmentHandler: () => (name === 'lan' ? this.#enroll : undefined),
+      enrollmentHandler: () => (name === 'lan' && this.#failover?.isActive !== true ? this.#enroll : undefined),
       serve: (request, response) => {
         this.#receive(port, request, response)
       },

@@ -56,6 +56,7 @@ export function wanQueries({
       filtersBy: queryResources,
       wan: true,
       isLookup: true,
+      rejectDuringFailover: true,
       bodyLimit: queryBodyLimit,
     },
     async (body, { authorize }) => {

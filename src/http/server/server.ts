@@ -226,13 +226,17 @@ class AgentHttpServer implements HttpServer {
     return this.#endpoints.local({ method: 'PUT', target: path, body }, signal)
   }
 
+  dropConnections(): void {
+    for (const { server } of this.#listeners) server.closeAllConnections()
+  }
+
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
     this.#deps.events.close()
     for (const { acceptor } of this.#listeners) acceptor?.close()
     const drainTimer = this.#options.clock.after(drainTime, () => {
-      for (const { server } of this.#listeners) server.closeAllConnections()
+      this.dropConnections()
     })
     const drained = Promise.all(
       this.#listeners.map(

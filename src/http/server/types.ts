@@ -113,4 +113,6 @@ export interface HttpServer {
    * remain after 5 s.
    */
   close(): Promise<void>
+  /** Destroys all connections, so that the requests in flight get no response. */
+  dropConnections(): void
 }

@@ -23,3 +23,6 @@ export const silentAgentOutput = 'Agent is not in contact with a server; the res
 
 /** How long a node counts as alive without heartbeats, in milliseconds. */
 export const maxAbsenceMs = 600_000
+
+/** A server has this member tag while its copy of the data is damaged. */
+export const damagedTag = 'damaged'

@@ -15,7 +15,7 @@ const other = {
 const record = (fields: object) => ({
   'servers.json': JSON.stringify({ version: 1, founding: {}, known: [], ...fields }),
 })
-const started = { 'node-id': other.id, 'format.json': '{}', changes: {} }
+const started = { 'node-id': other.id, 'format.json': '{}', 'changes': {} }
 const store = { store: { 'data.mdb': 'x' } }
 const voter = { ...started, 'cluster-id': other.id, ...record({ cluster: 'c', known: [other] }) }
 

@@ -6,7 +6,7 @@ import { pass } from '../membership/samples.js'
 
 void t.test('a server that was removed from Raft sends client agents elsewhere until it has rejoined', async t => {
   const clock = new FakeClock()
-  const formation = { state: { phase: 'waiting' }, servers: () => [] }
+  const formation = { state: { phase: 'waiting' }, servers: () => [], isDamaged: () => false }
   const etcdProcess = { state: 'running', admin: { status: () => Promise.resolve({ leader: '1' }) } }
   const failover = new EtcdFailover({ self: 's1', formation, etcdProcess, clock, log: new RecordingLog() } as never)
   const active: boolean[] = []

@@ -103,7 +103,10 @@ t.test('a server that leaves is removed from Raft, and does not rejoin by itself
   const previousCluster = leader.persisted.cluster
   await world.settle(leader.formation.leave())
   t.equal(leader.phase, 'left')
-  t.strictSame({ ...leader.persisted, known: [] }, { version: 1, founding: {}, known: [], left: true, removed: true, previousCluster })
+  t.strictSame(
+    { ...leader.persisted, known: [] },
+    { version: 1, founding: {}, known: [], left: true, removed: true, previousCluster },
+  )
   t.equal(leader.disk.data, undefined)
   t.strictSame(raftIds(world), ids(others))
   t.strictSame(leader.log.messages('info').slice(-1), ['left the cluster'])

@@ -1,6 +1,7 @@
 import t from 'tap'
 import {
   afterRound,
+  differsFromMajority,
   initialComparison,
   nextRoundDelay,
   type ComparisonState,
@@ -68,6 +69,28 @@ void t.test('rounds are rare, unless one is incomplete or has found a difference
   for (const [rounds, hashMs, delayMs] of cases) t.equal(nextRoundDelay(after(rounds), hashMs), delayMs, rounds.join())
 })
 
+void t.test('only a majority of all voters shows whether the data of a server is damaged', async t => {
+  // For each voter: `y` if it differs, `n` if it does not, and `?` if the round does not show that.
+  const cases = [
+    ['0', 'n'],
+    ['01', '??'],
+    ['000', 'nnn'],
+    ['001', 'nny'],
+    ['012', '???'],
+    ['0-1', '???'],
+    ['00-', 'nn?'],
+    ['00c', 'nn?'],
+    ['0011', '????'],
+    ['001--', '?????'],
+    ['00012', 'nnnyy'],
+  ] as const
+  for (const [text, expected] of cases) {
+    const round = roundOf(text)
+    const results = round.voters.map(({ id }) => differsFromMajority(round, id))
+    t.equal(results.map(differs => (differs === undefined ? '?' : differs ? 'y' : 'n')).join(''), expected, text)
+  }
+})
+
 void t.test('the monitor retries without a quorum, logs each change once, and stops when it is closed', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
@@ -80,6 +103,7 @@ void t.test('the monitor retries without a quorum, logs each change once, and st
       return round ? Promise.resolve({ revision: 5, voters: round.voters }) : Promise.reject(new Error('no leader'))
     },
     hashOf: ({ id }) => Promise.resolve(round?.hashes.find(({ voter }) => voter.id === id)),
+    onCompared: () => undefined,
     onRepaired: id => repaired.push(id),
     clock,
     log,

@@ -15,7 +15,7 @@ void t.test(
   async t => {
     const { catalog } = await openCatalog(t)
     const mark = {} as LeaseMarker
-    for (const [leader, living, self, expected] of [
+    for (const [leader, living, self, expected, damaged] of [
       ['', [s1, s2, s3], s1, undefined],
       ['127.0.0.2:8300', [s1, s2, s3], s1, s2],
       ['127.0.0.2:8300', [s1, s2, s3], s2, s2],
@@ -28,11 +28,15 @@ void t.test(
       ['127.0.0.2:8300', [], s3, s2],
       // A leader that formation does not know yet.
       ['127.0.0.9:8300', [s1, s3], s1, s1],
+      // A server with damaged data runs no tasks, even while its etcd leads.
+      ['127.0.0.1:8300', [s1, s2, s3], s1, s2, s1],
+      ['127.0.0.2:8300', [s1, s3], s3, s3, s1],
     ] as const) {
       const election = raftElection(
         {
           leader: { address: leader, isSelf: leader === `${self.address}:8300` },
           servers: () => [s3, s2, s1],
+          isDamaged: (id: string) => id === damaged?.id,
         } as never,
         new Proxy(catalog, {
           get: (_, name) =>

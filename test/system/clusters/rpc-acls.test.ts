@@ -85,6 +85,7 @@ const expected: Readonly<Record<string, Expected>> = {
   },
   'servers/entering': open,
   'servers/gone': operatorOnly,
+  'servers/compare-hashes': { gets: 'refused' },
   'servers/hash': { gets: 'refused' },
   'servers/health': operatorOnly,
   'servers/meant': open,

@@ -7,7 +7,7 @@ import { errorLines } from '../../output/error-lines.js'
 export const command: CliCommand = {
   usage: 'operator raft remove-peer [options]',
   description:
-    'Removes a permanently failed server from the Raft configuration. To remove a running server, use "muster leave" instead.',
+    'Removes a permanently failed server from the Raft configuration. A running server would rejoin with a new copy of the data, so remove it with "muster leave" instead.',
   examples: [
     ['muster operator raft remove-peer -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'by node ID'],
     ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by Raft address'],

@@ -20,6 +20,8 @@ export interface AutopilotOptions {
   readonly raftStatus: (server: RaftServer) => Promise<ServerRaftStatus>
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus: (id: string) => MemberStatus | undefined
+  /** Whether a server's copy of the data is known to be damaged. */
+  readonly isDamaged: (id: string) => boolean
   /** Returns the milliseconds since the last contact with a server, or undefined for an unknown server. */
   readonly msSinceContact: (id: string) => number | undefined
   /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
@@ -180,7 +182,9 @@ export class Autopilot {
       lastTerm: latestStatus?.term ?? 0,
       lastIndex: latestStatus?.index ?? 0,
     }
-    const healthy = isHealthy(observed, leader, this.#configuration)
+    // A non-voter has a new copy, although the tag of its previous one may remain.
+    const isDamaged = server.voter && this.#options.isDamaged(server.id)
+    const healthy = !isDamaged && isHealthy(observed, leader, this.#configuration)
     const changed = previous?.health.healthy !== healthy
     const health: ServerHealth = {
       id: server.id,

@@ -17,7 +17,7 @@ export interface EtcdFailoverOptions {
   /** This server's node ID. */
   readonly self: string
   /** This server's cluster membership state, and the servers that it knows. */
-  readonly formation: Pick<Formation, 'state' | 'servers'>
+  readonly formation: Pick<Formation, 'state' | 'servers' | 'isDamaged'>
   readonly etcdProcess: Pick<EtcdProcess, 'state' | 'admin'>
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
@@ -32,12 +32,13 @@ type EtcdHealth = 'healthy' | 'leaderless' | 'down'
  * stale reads are served, and other requests wait for an election.
  *
  * The catalog of a server that has left Raft never changes again, so its failover is active until it has rejoined.
+ * The failover of a server whose copy of the data is damaged is always active.
  */
 export class EtcdFailover implements Failover {
   readonly #options: EtcdFailoverOptions
   readonly #closed = closingController()
   readonly #listeners: (() => void)[] = []
-  #isActive = false
+  #isActive: boolean
   #wasMember = false
   #health: EtcdHealth = 'healthy'
   #probedAt = -Infinity
@@ -45,6 +46,7 @@ export class EtcdFailover implements Failover {
 
   constructor(options: EtcdFailoverOptions) {
     this.#options = options
+    this.#isActive = options.formation.isDamaged(options.self)
     void this.#run()
   }
 
@@ -92,7 +94,8 @@ export class EtcdFailover implements Failover {
   }
 
   async #shouldDivert(): Promise<boolean> {
-    const { formation, etcdProcess, clock } = this.#options
+    const { self, formation, etcdProcess, clock } = this.#options
+    if (formation.isDamaged(self)) return true
     const { state } = formation
     if (state.phase !== 'member') return this.#wasMember
     this.#wasMember = true
@@ -117,7 +120,7 @@ export class EtcdFailover implements Failover {
   #hasAlternative(cluster: string, local: EtcdHealth): Promise<boolean> {
     const { self, formation, rpc } = this.#options
     const options = { timeout: fixedTimings.etcdTimeoutMs, signal: this.#closed.signal }
-    const others = formation.servers().filter(({ id }) => id !== self)
+    const others = formation.servers().filter(({ id }) => id !== self && !formation.isDamaged(id))
     return Promise.any(
       others.map(async server => {
         const other = readServerRaftStatus(await rpc.call(lanAddress(server), methods.status, {}, options))

@@ -34,6 +34,8 @@ export interface RaftOperatorOptions {
   /** The cached Raft state of the local etcd. A member's `name` in it is its server's node ID. */
   readonly member: LocalEtcdMember
   readonly knownServers: KnownLanServers
+  /** Whether a server's copy of the data is known to be damaged. */
+  readonly isDamaged: (id: string) => boolean
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly autopilot: Autopilot
@@ -218,13 +220,17 @@ export class RaftOperator implements ClusterOperator {
 
   /** Returns the next leader: the requested voter, or else preferably a reachable one. */
   #successor(id: string | undefined, leader: string): string {
-    const { member, knownServers, self } = this.#options
+    const { member, knownServers, isDamaged, self } = this.#options
     const voters = member.members.filter(({ learner }) => !learner)
     if (id !== undefined) {
       if (!voters.some(({ name }) => name === id)) throw unknownPeer(`id "${id}"`)
-      return id
+      if (!isDamaged(id)) return id
+      throw new MusterError('CLUSTER_UNSAFE', `server ${id} cannot lead, because its copy of the data is damaged`, {
+        status: 409,
+        hint: 'follow the remedy of the problem etcd-data-differs first',
+      })
     }
-    const others = voters.filter(({ name }) => name !== leader)
+    const others = voters.filter(({ name }) => name !== leader && !isDamaged(name))
     const target = others.find(({ name }) => name === self || knownServers.isReachable(name)) ?? others[0]
     if (target === undefined)
       throw new MusterError('CLUSTER_LAST_SERVER', 'there is no other server to lead', {

@@ -295,9 +295,9 @@ function register(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
     .then(() => empty(200, warningHeader(serviceWarnings(registration.definition, agent.checks()))))
 }
 
-const aliasTargets = ({ agent, catalog, settings }: RouteDeps): AliasTargets => ({
+const aliasTargets = ({ agent, catalog, forwarding, settings }: RouteDeps): AliasTargets => ({
   agent,
-  catalog: settings().server ? catalog : undefined,
+  catalog: forwarding.servers ? undefined : catalog,
   nodeName: settings().nodeName,
 })
 

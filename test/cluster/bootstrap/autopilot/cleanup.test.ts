@@ -38,6 +38,7 @@ async function runForOneMinute(
     log: new RecordingLog(),
     servers: () => servers,
     knownServer: () => undefined,
+    isDamaged: () => false,
     configurationStore: {
       initial: { ...defaultAutopilot, cleanupDeadServers },
       read: () => Promise.resolve(undefined),

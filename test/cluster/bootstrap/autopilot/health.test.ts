@@ -21,6 +21,7 @@ t.test("autopilot on a follower checks server health on demand while the leader'
     log: new RecordingLog(),
     servers: () => servers,
     knownServer: () => undefined,
+    isDamaged: () => false,
     configurationStore: {
       initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
