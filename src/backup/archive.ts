@@ -9,9 +9,8 @@ import type { ConsulRecord, SavedState, SnapshotMeta, SnapshotRecord } from './t
 
 const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as const
 const formatVersion = 1
-
-/** Maximum decompressed state in bytes: the most that Node.js can write from one buffer. */
-export const stateLimit = 2 * 1024 * 1024 * 1024 - 1
+/** Each chunk is a round trip to the thread pool, so the default of 16 KiB is slow for gigabytes. */
+const chunkSize = 128 * 1024
 
 export interface SnapshotContents {
   readonly records: readonly SnapshotRecord[]
@@ -20,21 +19,16 @@ export interface SnapshotContents {
 
 /**
  * Writes a snapshot in Consul's archive layout: a gzipped tar with `meta.json`, `state.bin` and their checksums.
- * Encodes only as fast as it compresses, so that a large state does not block the event loop.
+ * Encodes only as fast as the caller reads, so that a large state neither blocks the event loop nor is held twice.
  * @param at wall-clock milliseconds for the file timestamps
  */
-export async function writeArchive({ meta, records }: SnapshotContents, at: number): Promise<Buffer> {
+export async function* writeArchive({ meta, records }: SnapshotContents, at: number): AsyncGenerator<Buffer> {
   const size = await packedSize(records)
   const metaBytes = Buffer.from(JSON.stringify({ Version: formatVersion, ...meta, Size: size } satisfies SnapshotMeta))
-  const compressed: Buffer[] = []
-  await pipeline(
-    tarChunks(metaBytes, records, size, at / 1000),
-    createGzip(),
-    async (chunks: AsyncIterable<Buffer>) => {
-      for await (const chunk of chunks) compressed.push(chunk)
-    },
-  )
-  return Buffer.concat(compressed)
+  const gzip = createGzip({ chunkSize })
+  // An error also destroys `gzip`, whose reader then throws it.
+  pipeline(tarChunks(metaBytes, records, size, at / 1000), gzip).catch(() => undefined)
+  yield* gzip
 }
 
 function* tarChunks(meta: Buffer, records: readonly SnapshotRecord[], size: number, at: number): Generator<Buffer> {
@@ -55,17 +49,17 @@ function* tarChunks(meta: Buffer, records: readonly SnapshotRecord[], size: numb
 export type ArchiveSource = AsyncIterable<Uint8Array> | Uint8Array
 
 export interface ArchiveReadOptions {
-  /** Maximum decompressed state size in bytes. */
-  readonly limit: number
+  /** Maximum decompressed state size in bytes. There is none by default. */
+  readonly limit?: number
   /** Called after each chunk with the total bytes decompressed. */
   readonly onInflated?: (bytes: number) => void
 }
 
 /**
  * Reads and verifies a whole muster or Consul archive. Returns nothing from a truncated or modified one.
- * @throws MusterError SNAPSHOT_INVALID
+ * @throws MusterError SNAPSHOT_INVALID, SNAPSHOT_TOO_LARGE
  */
-export async function readArchive(source: ArchiveSource, options: ArchiveReadOptions): Promise<SavedState> {
+export async function readArchive(source: ArchiveSource, options: ArchiveReadOptions = {}): Promise<SavedState> {
   const musterRecords: SnapshotRecord[] = []
   const consulRecords: ConsulRecord[] = []
   const meta = await scanArchive(source, options, {
@@ -86,18 +80,18 @@ export async function readArchive(source: ArchiveSource, options: ArchiveReadOpt
  * Verifies an archive as it streams in, retaining nothing. Stops reading at the first invalid byte.
  * @throws MusterError SNAPSHOT_INVALID
  */
-export const checkArchive = (source: ArchiveSource, options: ArchiveReadOptions): Promise<SnapshotMeta> =>
+export const checkArchive = (source: ArchiveSource, options: ArchiveReadOptions = {}): Promise<SnapshotMeta> =>
   scanArchive(source, options, { muster: () => undefined, consul: () => undefined })
 
 async function scanArchive(
   source: ArchiveSource,
-  { limit, onInflated }: ArchiveReadOptions,
+  { limit = Infinity, onInflated }: ArchiveReadOptions,
   on: RecordReader,
 ): Promise<SnapshotMeta> {
   let meta: SnapshotMeta | undefined
   const chunks = source instanceof Uint8Array ? [source] : source
   try {
-    await pipeline(chunks, createGunzip(), async (inflated: AsyncIterable<Buffer>) => {
+    await pipeline(chunks, createGunzip({ chunkSize }), async (inflated: AsyncIterable<Buffer>) => {
       meta = await readFiles(new ByteReader(inflated, onInflated), limit, on)
     })
   } catch (error) {
@@ -114,7 +108,8 @@ async function readFiles(bytes: ByteReader, limit: number, on: RecordReader): Pr
   if (await bytes.atEnd()) return undefined
   const metaBytes = await stage('failed to read snapshot file', () => smallFile(bytes, names.meta))
   const meta = await stage('failed to read snapshot metadata', () => Promise.resolve(checkedMeta(metaBytes)))
-  const size = await stage('failed to read snapshot file', () => fileSize(bytes, names.state, limit))
+  const size = await stage('failed to read snapshot file', () => fileSize(bytes, names.state, Infinity))
+  if (size > limit) throw tooLarge(size, limit)
   bytes.hash = createHash('sha256')
   await stage('failed to read snapshot state', () => readRecords(bytes, size, on))
   const hash = bytes.hash.digest('hex')
@@ -176,3 +171,13 @@ const invalid = (message: string): MusterError =>
   new MusterError('SNAPSHOT_INVALID', message, {
     hint: 'use an archive written by "muster snapshot save" or "consul snapshot save"',
   })
+
+const tooLarge = (size: number, limit: number): MusterError =>
+  new MusterError(
+    'SNAPSHOT_TOO_LARGE',
+    `the snapshot has ${size} bytes of state, but this server has memory for ${limit}`,
+    {
+      status: 413,
+      hint: 'give the server more memory',
+    },
+  )

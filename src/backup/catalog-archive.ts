@@ -19,7 +19,7 @@ interface ArchiveOrigin {
 export function catalogArchive(
   { revision, entries }: SavedCatalog,
   { datacenter, term, now }: ArchiveOrigin,
-): Promise<Buffer> {
+): AsyncIterable<Buffer> {
   const id = `${term}-${revision}-${Math.floor(now)}`
   const meta = { ID: id, Index: revision, Term: term, Build: version, Datacenter: datacenter }
   return writeArchive({ meta, records: entries }, now)

@@ -8,6 +8,8 @@ export interface TarFile {
 /** Tar block size in bytes. */
 export const block = 512
 const regular = 0x30
+/** Starts a size in GNU tar's binary form, since the octal field ends below 8 GiB. */
+const binarySize = 0x80
 
 /**
  * Builds a POSIX.1-1988 ustar archive with owner-only file modes. Names must be ASCII of at most 100 bytes.
@@ -33,7 +35,7 @@ export function readHeader(head: Buffer): { readonly name: string; readonly size
   if (isZero(head)) return undefined
   if (octal(head, 148, 8) !== checksum(head)) throw new Error('a header is damaged')
   if (head[156] !== regular && head[156] !== 0) return undefined
-  const size = octal(head, 124, 12)
+  const size = head[124] === binarySize ? Number(head.readBigUInt64BE(128)) : octal(head, 124, 12)
   if (Number.isNaN(size)) throw new Error('a header is damaged')
   return { name: head.toString('latin1', 0, Math.min(100, indexOrEnd(head.indexOf(0), 100))), size }
 }
@@ -59,7 +61,11 @@ function header(name: string, size: number, at: number): Buffer {
   writeOctal(head, 0o600, 100, 8)
   writeOctal(head, 0, 108, 8)
   writeOctal(head, 0, 116, 8)
-  writeOctal(head, size, 124, 12)
+  if (size < 8 ** 11) writeOctal(head, size, 124, 12)
+  else {
+    head[124] = binarySize
+    head.writeBigUInt64BE(BigInt(size), 128)
+  }
   writeOctal(head, Math.floor(at), 136, 12)
   head[156] = regular
   head.write('ustar\x0000', 257, 'latin1')

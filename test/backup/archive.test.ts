@@ -1,6 +1,6 @@
 // @requires coreutils
-import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { createHash, randomBytes } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -14,7 +14,8 @@ import {
   writeArchive,
   type SnapshotRecord,
 } from '../../src/backup/index.js'
-import { packTar } from '../../src/backup/tar.js'
+import { packTar, readHeader, tarEntry } from '../../src/backup/tar.js'
+import { archiveBytes } from '../support/archive-bytes.js'
 import fc from '../support/fast-check.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { unpackTar } from '../support/unpack-tar.js'
@@ -42,7 +43,7 @@ void t.test('a snapshot archive round-trips any records', async t => {
   )
   await fc.assert(
     fc.asyncProperty(records, async records => {
-      const saved = await readArchive(await writeArchive({ meta, records }, at), { limit })
+      const saved = await readArchive(await archiveBytes({ meta, records }, at), { limit })
       t.equal(saved.writer, 'muster')
       t.strictSame(plain(saved.records as readonly SnapshotRecord[]), plain(records))
       t.match(saved.meta, { ...meta, Version: 1 })
@@ -65,7 +66,7 @@ void t.test('a large state is encoded over many turns of the event loop, and rou
       return 2
     },
   }))
-  const bytes = await writeArchive({ meta, records }, at)
+  const bytes = await archiveBytes({ meta, records }, at)
   clearImmediate(next)
   t.ok(encodedIn.size >= 5, `${encodedIn.size} turns`)
   t.ok(
@@ -77,7 +78,7 @@ void t.test('a large state is encoded over many turns of the event loop, and rou
 })
 
 void t.test('a truncated or modified snapshot archive is rejected', async t => {
-  const bytes = await writeArchive({ meta, records: [record('kv/a', 'one'), record('kv/b', 'two')] }, at)
+  const bytes = await archiveBytes({ meta, records: [record('kv/a', 'one'), record('kv/b', 'two')] }, at)
   const invalid = { code: 'SNAPSHOT_INVALID', status: 500 }
   for (let length = 0; length < bytes.length; length += 7)
     await t.rejects(readArchive(bytes.subarray(0, length), { limit }), invalid, `truncated to ${length} bytes`)
@@ -94,7 +95,7 @@ void t.test('a truncated or modified snapshot archive is rejected', async t => {
 })
 
 void t.test('the error for an invalid snapshot archive names the cause', async t => {
-  const good = await writeArchive({ meta, records: [record('kv/a', 'one')] }, at)
+  const good = await archiveBytes({ meta, records: [record('kv/a', 'one')] }, at)
   const files = unpackTar(gunzipSync(good))
   const repacked = (change: (name: string, data: Buffer) => Buffer | undefined): Buffer => {
     const changed = files.slice(0, 2).flatMap(({ name, data }) => {
@@ -140,7 +141,8 @@ void t.test('the error for an invalid snapshot archive names the cause', async t
     await t.rejects(readArchive(bytes, { limit }), { code: 'SNAPSHOT_INVALID', message }, name)
   const large = repacked((name, data) => (name === 'state.bin' ? Buffer.concat([data, Buffer.alloc(limit)]) : data))
   await t.rejects(readArchive(large, { limit }), {
-    message: `failed to read snapshot file: state.bin is larger than ${limit} bytes`,
+    status: 413,
+    message: `the snapshot has ${limit + 39} bytes of state, but this server has memory for ${limit}`,
   })
 })
 
@@ -174,7 +176,7 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
     ['an oversized record', state([magic, wide]), /a record is too large/],
     [
       'trailing data',
-      gzipSync(Buffer.concat([gunzipSync(await writeArchive({ meta, records: [] }, at)), Buffer.alloc(huge)])),
+      gzipSync(Buffer.concat([gunzipSync(await archiveBytes({ meta, records: [] }, at)), Buffer.alloc(huge)])),
       /unexpected data after the last file/,
     ],
   ]
@@ -203,7 +205,7 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
 
 void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files', async t => {
   const folder = temporaryDirectory(t)
-  fs.writeFileSync(path.join(folder, 'x.snap'), await writeArchive({ meta, records: [record('kv/a', 'one')] }, at))
+  fs.writeFileSync(path.join(folder, 'x.snap'), await archiveBytes({ meta, records: [record('kv/a', 'one')] }, at))
   t.equal(
     execFileSync('tar', ['tzf', 'x.snap'], { cwd: folder, encoding: 'utf8' }),
     'meta.json\nstate.bin\nSHA256SUMS\n',
@@ -214,6 +216,33 @@ void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files
     'meta.json: OK\nstate.bin: OK\n',
   )
   t.equal(fs.statSync(path.join(folder, 'state.bin')).mode & 0o777, 0o600)
+})
+
+void t.test('a tar header holds a size of 8 GiB or more, in a form that tar(1) reads', t => {
+  for (const size of [2 ** 33 - 1, 2 ** 33, 2 ** 40 + 1]) {
+    const [input = Buffer.alloc(0)] = tarEntry('state.bin', size, [], 0)
+    t.strictSame(readHeader(input), { name: 'state.bin', size })
+    t.match(spawnSync('tar', ['tvf', '-'], { input, encoding: 'utf8' }).stdout, ` ${size} `)
+  }
+  t.end()
+})
+
+void t.test('an archive is encoded only as far as it is read', async t => {
+  const value = randomBytes(300_000)
+  const encoded = new Set<number>()
+  const records = Array.from({ length: 200 }, (_, i) => ({
+    key: `kv/${i}`,
+    value,
+    modified: 2,
+    get created() {
+      encoded.add(i)
+      return 2
+    },
+  }))
+  const archive = writeArchive({ meta, records }, at)
+  await archive.next()
+  await archive.return(undefined)
+  t.ok(encoded.size < 20, `${encoded.size} records`)
 })
 
 void t.test('the test helper that unpacks tar files reads an archive written by tar(1)', t => {

@@ -3,7 +3,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { writeArchive } from '../../src/backup/index.js'
+import { archiveBytes } from '../support/archive-bytes.js'
 import { muster } from '../support/muster.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -48,7 +48,7 @@ t.test('snapshot inspect totals records by type, and keys by prefix', async t =>
     record('kv/zoo', '4'),
     record('node/n1', 'a node'),
   ]
-  fs.writeFileSync(file, await writeArchive({ meta, records }, 0))
+  fs.writeFileSync(file, await archiveBytes({ meta, records }, 0))
   const plain = await muster(['snapshot', 'inspect', file])
   t.match(
     plain.out,

@@ -1,55 +1,64 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import fs from 'node:fs'
+import http from 'node:http'
 import net from 'node:net'
-import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
-import { assertPrivateMode } from '../support/file-mode.js'
+import { readArchive } from '../../src/backup/index.js'
+import { packTar, tarEntry } from '../../src/backup/tar.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-void t.test('snapshot uploads run one at a time, through a temporary file that is removed afterward', async t => {
-  const dataDir = temporaryDirectory(t)
-  const served = await serve(t, { dataDir })
+/** Resolves once the server waits for the body. */
+async function startUpload(port: number): Promise<http.ClientRequest> {
+  const headers = { Expect: '100-continue' }
+  const upload = http.request({ host: '127.0.0.1', port, path: '/v1/snapshot', method: 'PUT', headers, agent: false })
+  await once(upload, 'continue')
+  return upload
+}
+
+void t.test('a server accepts one snapshot upload at a time, and the next after one that has failed', async t => {
+  const served = await serve(t)
   await served.put('/v1/kv/a', 'one')
   const saved = (await served.get('/v1/snapshot')).bytes
   await served.put('/v1/kv/a', 'two')
-  const half = saved.length >> 1
-  const uploads = (): string[] => fs.readdirSync(dataDir)
-  const upload = net.connect(served.port, '127.0.0.1')
-  t.teardown(() => upload.destroy())
-  let reply = ''
-  upload.on('data', data => {
-    reply += data.toString()
-  })
-  upload.write(`PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: ${saved.length}\r\n\r\n`)
-  upload.write(saved.subarray(0, half))
-  const [file] = await until(
-    'the first half of the upload is on disk',
-    () => uploads().some(name => fs.statSync(path.join(dataDir, name)).size === half) && uploads(),
-  )
-  t.match(file, /\.upload\.tmp$/)
-  assertPrivateMode(t, path.join(dataDir, file ?? ''))
+  const upload = await startUpload(served.port)
   t.match(await served.put('/v1/snapshot', saved), { status: 409, body: 'a snapshot is being restored already' })
-  upload.write(saved.subarray(half))
-  await until('the upload succeeds', () => reply.startsWith('HTTP/1.1 200 '))
+  const [response] = (await once(upload.end(saved), 'response')) as [http.IncomingMessage]
+  t.equal(response.resume().statusCode, 200)
   t.equal((await served.get('/v1/kv/a?raw')).body, 'one')
-  t.strictSame(uploads(), [])
 
   t.match(await served.put('/v1/snapshot', gzipSync(Buffer.alloc(1024 * 1024))), {
     status: 500,
     body: /^failed to read snapshot file: meta\.json is missing/,
   })
-  t.match(await served.put('/v1/snapshot', saved.subarray(0, half)), { status: 500, body: /unexpected EOF/ })
-  t.strictSame(uploads(), [], 'a rejected upload leaves no file')
+  t.match(await served.put('/v1/snapshot', saved.subarray(0, -9)), { status: 500, body: /unexpected EOF/ })
+  const broken = await startUpload(served.port)
+  broken.on('error', () => undefined).destroy()
+  await until('the next upload is accepted', async () => (await served.put('/v1/snapshot', saved)).status === 200)
+})
 
-  const broken = net.connect(served.port, '127.0.0.1', () => {
-    broken.write(`PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: ${saved.length}\r\n\r\nx`)
+void t.test('a snapshot that the server has no memory for is rejected at its header', async t => {
+  const { put } = await serve(t)
+  const meta = packTar([{ name: 'meta.json', data: Buffer.from('{"Version":1}') }], 0).subarray(0, 1024)
+  t.match(await put('/v1/snapshot', gzipSync(Buffer.concat([meta, ...tarEntry('state.bin', 2 ** 50, [], 0)]))), {
+    status: 413,
+    body: `the snapshot has ${2 ** 50} bytes of state, but this server has memory for `,
   })
-  await until('another upload starts', () => uploads().length === 1)
-  broken.destroy()
-  await until('the file of the aborted upload is removed', () => uploads().length === 0)
-  t.equal((await served.put('/v1/snapshot', saved)).status, 200, 'the next upload is accepted')
+})
+
+void t.test('a snapshot is streamed and compressed once, and a download that is given up blocks no other', async t => {
+  const served = await serve(t)
+  const value = randomBytes(500_000)
+  for (let i = 0; i < 24; i++) await served.put(`/v1/kv/${i}`, value)
+  const options = { host: '127.0.0.1', port: served.port, path: '/v1/snapshot', headers: { 'Accept-Encoding': 'gzip' } }
+  const download = async () => ((await once(http.get(options), 'response')) as [http.IncomingMessage])[0]
+  const abandoned = await download()
+  t.strictSame([abandoned.headers['transfer-encoding'], abandoned.headers['content-encoding']], ['chunked', undefined])
+  abandoned.destroy()
+  t.equal((await readArchive(await download())).records.length, 24)
 })
 
 void t.test('snapshot saves run one at a time, and a queued save is skipped if its client disconnects', async t => {

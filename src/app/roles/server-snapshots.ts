@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises'
 import path from 'node:path'
-import { catalogArchive, assertSpaceFor, waitForOwnTokens, SnapshotSchedule } from '../../backup/index.js'
+import { catalogArchive, spaceForSnapshot, waitForOwnTokens, SnapshotSchedule } from '../../backup/index.js'
 import { clusterIdOf, type Catalog } from '../../catalog/index.js'
 import type { Membership } from '../../cluster/index.js'
 import { isSecondary } from '../../config/index.js'
@@ -35,10 +35,10 @@ export function openSnapshots(
         // Needs a quorum: a server that is cut off would replace its snapshots by copies of stale data.
         const saved = await catalog.save()
         const term = Number((await membership.stats()).raft?.term ?? 1)
-        const archive = await catalogArchive(saved, { datacenter, term, now: clock.now() })
+        const archive = catalogArchive(saved, { datacenter, term, now: clock.now() })
         return { archive, clusterId: clusterIdOf(saved.entries) }
       },
-      assertSpace: async (directory, bytes) => assertSpaceFor(bytes, await fs.statfs(directory), storeDirectories),
+      spaceIn: async directory => spaceForSnapshot(await fs.statfs(directory), storeDirectories),
       clock,
       log: log.child('snapshot'),
     },

@@ -9,7 +9,6 @@ import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { markerNeedsWriting, formatMarker } from '../../store/data-format.js'
 import { removeTemporaries, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import { uploadSuffix } from '../../http/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { inheritsPermissions, makePrivateSync } from '../../lib/fs/private-files.js'
 import { platform } from '../../lib/platform/index.js'
@@ -140,10 +139,7 @@ export function removeStaleTempFiles(dataDir: string, log: Logger): void {
   const removed = folders.flatMap(({ folder, names }) =>
     removeTemporaries(
       path.join(dataDir, folder),
-      name =>
-        names === undefined
-        || names.some(one => name === `${one}.tmp`)
-        || (folder === '' && name.endsWith(uploadSuffix)),
+      name => names === undefined || names.some(one => name === `${one}.tmp`),
     ),
   )
   if (removed.length > 0)

@@ -8,6 +8,7 @@ import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { saveArchive, type DiskSpace } from '../archive-file.js'
 import { SnapshotSeries } from './snapshot-series.js'
 
 const pollMs = 1000
@@ -22,9 +23,8 @@ export interface SnapshotScheduleDeps {
   /** The ID that the cluster has or is expected to have. Needs no quorum. */
   readonly clusterId: () => string
   /** Returns the archive of the current catalog, and the cluster ID in it. */
-  readonly save: () => Promise<{ readonly archive: Buffer; readonly clusterId: string | undefined }>
-  /** Rejects unless the disk of the directory can spare that many bytes. */
-  readonly assertSpace: (directory: string, bytes: number) => Promise<void>
+  readonly save: () => Promise<{ readonly archive: AsyncIterable<Buffer>; readonly clusterId: string | undefined }>
+  readonly spaceIn: (directory: string) => Promise<DiskSpace>
   readonly clock: Clock
   readonly log: Logger
 }
@@ -138,7 +138,7 @@ export class SnapshotSchedule {
   }
 
   async #attempt(progress: Progress): Promise<void> {
-    const { clock, log, save, assertSpace } = this.#deps
+    const { clock, log, save, spaceIn } = this.#deps
     const { series } = progress
     const last = await series.prepare()
     // A time in the future says nothing about the age.
@@ -150,12 +150,11 @@ export class SnapshotSchedule {
       const { archive, clusterId } = await save()
       // The next poll continues with the series of the new ID.
       if (clusterId !== series.clusterId) return
-      await assertSpace(series.directory, archive.length)
-      this.#closed.signal.throwIfAborted()
-      const file = await series.add(archive, { time, sequence: (last?.sequence ?? 0) + 1 })
+      const file = series.pathOf({ time, sequence: (last?.sequence ?? 0) + 1 })
+      const bytes = await saveArchive(file, archive, await spaceIn(series.directory), this.#closed.signal)
       progress.savedAt = savedAt
       progress.needsRotation = true
-      log.info('saved a snapshot', { file, bytes: archive.length })
+      log.info('saved a snapshot', { file, bytes })
     }
     if (progress.needsRotation) await series.rotate(this.#settings.retain)
     progress.needsRotation = false

@@ -1,9 +1,7 @@
-import { createReadStream } from 'node:fs'
 import fs from 'node:fs/promises'
 import path from 'node:path'
-import { checkArchive, stateLimit } from '../archive.js'
 import { errorCode } from '../../lib/errors.js'
-import { replaceVerified, withoutTemporarySuffix } from '../../lib/fs/durable-files.js'
+import { withoutTemporarySuffix } from '../../lib/fs/durable-files.js'
 import { recordedSync } from '../../lib/fs/failed-writes.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { formatSnapshotName, nodeLabel, parseSnapshotName, type SnapshotName } from '../../model/snapshot-name.js'
@@ -42,12 +40,9 @@ export class SnapshotSeries {
     return files.find(({ isTemporary }) => !isTemporary)
   }
 
-  /** Returns the path of the new file, which gets its name only after it has been read back and verified. */
-  async add(archive: Buffer, { time, sequence }: Pick<SnapshotName, 'time' | 'sequence'>): Promise<string> {
+  pathOf({ time, sequence }: Pick<SnapshotName, 'time' | 'sequence'>): string {
     const name = formatSnapshotName({ time, node: this.#node, clusterId: this.clusterId, sequence })
-    const file = path.join(this.directory, name)
-    await replaceVerified(file, archive, temporary => checkArchive(createReadStream(temporary), { limit: stateLimit }))
-    return file
+    return path.join(this.directory, name)
   }
 
   /** Deletes all but the last `retain` snapshots. */

@@ -1,8 +1,9 @@
 import type http from 'node:http'
+import { Readable } from 'node:stream'
 import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { dialRequest, KeepAliveAgent, responseTo } from '../../lib/http/dial-request.js'
+import { dialRequest, KeepAliveAgent, responseTo, type RequestBody } from '../../lib/http/dial-request.js'
 import type { DialTls } from '../../lib/net/dial.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { readAtMost } from '../../lib/data/read-at-most.js'
@@ -25,7 +26,7 @@ export interface AgentResponse {
 export type ApiQuery = Readonly<Record<string, string | readonly string[] | undefined>>
 
 interface DialOptions {
-  readonly body?: string | Buffer | undefined
+  readonly body?: RequestBody | undefined
   readonly signal: AbortSignal | undefined
   readonly local?: LocalCredential
   readonly saved?: SavedToken
@@ -125,7 +126,7 @@ export class ApiClient {
     method: string,
     path: string,
     query: ApiQuery = {},
-    body?: string | Buffer,
+    body?: RequestBody,
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
     const response = await this.#send(method, path, query, body, signal)
@@ -137,35 +138,33 @@ export class ApiClient {
   }
 
   /**
-   * GETs a binary body and its headers.
+   * GETs a binary body, and yields its chunks.
    * @throws as {@link ApiClient.get}.
    */
-  async download(
-    path: string,
-    query: ApiQuery = {},
-  ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly bytes: Buffer }> {
-    const response = await this.#send('GET', path, query)
-    const bytes = await readAtMost(response, Infinity)
-    if (response.statusCode !== 200)
-      throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') })
-    return { headers: response.headers, bytes }
+  async *download(path: string): AsyncGenerator<Buffer> {
+    const response = await this.#openStream(path, {})
+    try {
+      yield* response
+    } catch (error) {
+      throw connectionLost(error)
+    }
   }
 
   /** Streams a GET's body as text to `onData` until it ends or `signal` aborts. @throws as {@link ApiClient.get}. */
   async stream(path: string, query: ApiQuery, onData: (text: string) => void, signal: AbortSignal): Promise<void> {
-    const response = await this.#send('GET', path, query, undefined, signal)
-    if (response.statusCode !== 200) {
-      const text = (await readAtMost(response, Infinity)).toString()
-      throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: text })
-    }
+    const response = await this.#openStream(path, query, signal)
     try {
       for await (const chunk of response.setEncoding('utf8')) onData(chunk as string)
     } catch (error) {
-      if (!signal.aborted)
-        throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, {
-          cause: error,
-        })
+      if (!signal.aborted) throw connectionLost(error)
     }
+  }
+
+  async #openStream(path: string, query: ApiQuery, signal?: AbortSignal): Promise<http.IncomingMessage> {
+    const response = await this.#send('GET', path, query, undefined, signal)
+    if (response.statusCode === 200) return response
+    const body = (await readAtMost(response, Infinity)).toString()
+    throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body })
   }
 
   async #expect(
@@ -190,7 +189,7 @@ export class ApiClient {
     method: string,
     path: string,
     query: ApiQuery,
-    body?: string | Buffer,
+    body?: RequestBody,
     signal?: AbortSignal,
   ): Promise<http.IncomingMessage> {
     const isLocalPath = acceptsLocalCredential(path)
@@ -249,7 +248,11 @@ export class ApiClient {
       headers: {
         ...(token !== '' && { [tokenHeader]: tokenForHeader(token) }),
         ...(local !== undefined && { [localCredentialHeader]: local.secret }),
-        ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
+        ...(body !== undefined
+          && !(body instanceof Readable) && {
+            'Content-Type': 'application/json',
+            'Content-Length': Buffer.byteLength(body),
+          }),
       },
     }
     const address = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
@@ -311,6 +314,9 @@ export class ApiClient {
     )
   }
 }
+
+const connectionLost = (cause: unknown): MusterError =>
+  new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(cause)}`, { cause })
 
 /** The TLS modules are imported lazily because most commands use plaintext HTTP. */
 async function dialTls({ ca, pair, serverName, verify }: ClientSettings['tls']): Promise<DialTls> {

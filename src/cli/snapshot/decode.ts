@@ -1,7 +1,8 @@
+import { readArchive } from '../../backup/index.js'
 import { decodeRecords } from '../../migration/index.js'
 import { jsonText } from '../../lib/json/write.js'
 import type { CliCommand } from '../command.js'
-import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
+import { fileArgument, readSnapshot } from './snapshot-file.js'
 
 export const command: CliCommand = {
   usage: 'snapshot decode FILE',
@@ -10,7 +11,7 @@ export const command: CliCommand = {
   examples: [['muster snapshot decode backup.snap', 'one JSON object per line']],
   flags: [],
   async run(flags, io) {
-    const saved = await readSnapshot(await readFile(fileArgument(flags, io)))
+    const saved = await readSnapshot(fileArgument(flags, io), readArchive)
     for (const record of decodeRecords(saved)) io.out(`${jsonText(record)}\n`)
     return 0
   },

@@ -1,10 +1,10 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { countKv, countRecords, type ConsulRecord, type SavedState } from '../../backup/index.js'
+import { countKv, countRecords, readArchive, type ConsulRecord, type SavedState } from '../../backup/index.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
+import { fileArgument, readSnapshot } from './snapshot-file.js'
 import { table } from '../output/table.js'
 
 export const command: CliCommand = {
@@ -28,7 +28,7 @@ export const command: CliCommand = {
     const depth = Number(flagValue(flags, 'kvdepth') ?? '2')
     if (!Number.isInteger(depth) || depth < 1)
       throw new MusterError('USAGE', `-kvdepth: "${flagValue(flags, 'kvdepth') ?? ''}" is not a positive integer`)
-    const saved = await readSnapshot(await readFile(file))
+    const saved = await readSnapshot(file, readArchive)
     const keys = flagIsSet(flags, 'kvdetails') ? countKv(saved, depth, flagValue(flags, 'kvfilter') ?? '') : undefined
     const notRestored = saved.writer === 'consul' ? await skippedRecordsOf(saved.records) : undefined
     if (json) printJson(io, summaryJson(saved, keys, notRestored), ' '.repeat(3))

@@ -1,8 +1,10 @@
+import fs from 'node:fs/promises'
+import { checkArchive } from '../../backup/index.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
+import { fileArgument, openSnapshot, readSnapshot } from './snapshot-file.js'
 
 export const command: CliCommand = {
   usage: 'snapshot restore [options] FILE',
@@ -27,10 +29,15 @@ export const command: CliCommand = {
   ],
   async run(flags, io) {
     const file = fileArgument(flags, io)
-    const bytes = await readFile(file)
-    await readSnapshot(bytes)
+    // A pipe can be read only once. The server also verifies the archive before it changes anything.
+    if ((await fs.stat(file).catch(() => undefined))?.isFile() === true) await readSnapshot(file, checkArchive)
+    const archive = await openSnapshot(file)
     const query = flagIsSet(flags, 'allow-unprotected') ? { 'allow-unprotected': '' } : {}
-    const response = await (await ApiClient.connect(flags, io)).request('PUT', '/v1/snapshot', query, bytes)
+    const response = await (
+      await ApiClient.connect(flags, io)
+    )
+      .request('PUT', '/v1/snapshot', query, archive)
+      .finally(() => archive.destroy())
     if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
     const notes = response.headers['x-muster-warning']

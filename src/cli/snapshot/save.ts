@@ -1,13 +1,13 @@
-import fs from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
 import path from 'node:path'
 import { flagValue } from '../../lib/process/flags.js'
 import { replaceVerified } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import type { SnapshotMeta } from '../../backup/index.js'
+import { checkArchive, type SnapshotMeta } from '../../backup/index.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { fileArgument, verifySnapshot } from './snapshot-file.js'
+import { fileArgument } from './snapshot-file.js'
 
 export const command: CliCommand = {
   usage: 'snapshot save [options] FILE',
@@ -33,8 +33,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const parts = flagValue(flags, 'append-filename') ?? ''
     const file = parts === '' ? argument : await withParts(client, argument, parts.split(','))
-    const { bytes } = await client.download('/v1/snapshot')
-    const { Index: index, Build: build } = await saveVerified(file, bytes)
+    const { Index: index, Build: build } = await saveVerified(file, client.download('/v1/snapshot'))
     io.out(`Saved and verified snapshot to index ${index}\n`)
     // Consul archives have no `Build` field.
     if (build === '') io.err('  note: this is a Consul archive; both Consul and muster can restore it\n')
@@ -69,14 +68,25 @@ async function withParts(client: ApiClient, file: string, requested: readonly st
 }
 
 /** Writes the archive, verifies it on disk and returns its metadata. */
-async function saveVerified(file: string, bytes: Buffer): Promise<SnapshotMeta> {
+async function saveVerified(file: string, archive: AsyncIterable<Buffer>): Promise<SnapshotMeta> {
   try {
-    return await replaceVerified(file, bytes, async temporary => verifySnapshot(await fs.readFile(temporary)))
+    return await replaceVerified(file, archive, verify)
   } catch (cause) {
     if (cause instanceof MusterError) throw cause
     throw new MusterError('CLI_FILE', `Error creating snapshot file: ${errorMessage(cause)}`, {
       cause,
       hint: 'specify a file in a writable directory',
+    })
+  }
+}
+
+async function verify(file: string): Promise<SnapshotMeta> {
+  try {
+    return await checkArchive(createReadStream(file))
+  } catch (cause) {
+    throw new MusterError('CLI_FILE', `Error verifying snapshot file: ${errorMessage(cause)}`, {
+      cause,
+      hint: 'the response was truncated or corrupted: save it again',
     })
   }
 }

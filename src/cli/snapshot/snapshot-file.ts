@@ -1,8 +1,8 @@
 import fs from 'node:fs/promises'
 import path from 'node:path'
+import type { Readable } from 'node:stream'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
-import { checkArchive, readArchive, stateLimit, type SavedState, type SnapshotMeta } from '../../backup/index.js'
 import type { Io } from '../output/io.js'
 
 /**
@@ -18,9 +18,9 @@ export function fileArgument(flags: ParsedFlags, io: Io): string {
 }
 
 /** @throws MusterError CLI_FILE */
-export async function readFile(file: string): Promise<Buffer> {
+export async function openSnapshot(file: string): Promise<Readable> {
   try {
-    return await fs.readFile(file)
+    return (await fs.open(file)).createReadStream()
   } catch (cause) {
     throw new MusterError('CLI_FILE', `Error opening snapshot file: ${errorMessage(cause)}`, {
       cause,
@@ -30,27 +30,16 @@ export async function readFile(file: string): Promise<Buffer> {
 }
 
 /**
- * Verifies a muster or Consul archive and returns its metadata.
- * @throws MusterError CLI_FILE if it is damaged
+ * Passes an archive to `readArchive` or `checkArchive`.
+ * @throws MusterError CLI_FILE if it cannot be opened or is damaged
  */
-export async function verifySnapshot(bytes: Buffer): Promise<SnapshotMeta> {
+export async function readSnapshot<Result>(
+  file: string,
+  read: (archive: Readable) => Promise<Result>,
+): Promise<Result> {
+  const archive = await openSnapshot(file)
   try {
-    return await checkArchive(bytes, { limit: stateLimit })
-  } catch (cause) {
-    throw new MusterError('CLI_FILE', `Error verifying snapshot file: ${errorMessage(cause)}`, {
-      cause,
-      hint: 'the response was truncated or corrupted: save it again',
-    })
-  }
-}
-
-/**
- * Returns the state in an archive.
- * @throws MusterError CLI_FILE if it is damaged
- */
-export async function readSnapshot(bytes: Buffer): Promise<SavedState> {
-  try {
-    return await readArchive(bytes, { limit: stateLimit })
+    return await read(archive)
   } catch (cause) {
     throw new MusterError('CLI_FILE', `Error reading snapshot: ${errorMessage(cause)}`, {
       cause,

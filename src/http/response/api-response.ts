@@ -31,6 +31,8 @@ export type ApiResponse =
     }
 
 export const plainText = 'text/plain; charset=utf-8'
+/** A stream of this type is not compressed again. */
+export const gzipType = 'application/x-gzip'
 
 export const json = (value: unknown, status = 200, headers: HeaderList = []): ApiResponse => ({
   kind: 'json',

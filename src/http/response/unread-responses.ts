@@ -10,7 +10,7 @@ export interface UnreadLimits {
   readonly timeoutMs: number
 }
 
-const defaultUnreadLimits: UnreadLimits = { bytes: 256 * 1024 * 1024, small: 64 * 1024, timeoutMs: 60_000 }
+export const defaultUnreadLimits: UnreadLimits = { bytes: 256 * 1024 * 1024, small: 64 * 1024, timeoutMs: 60_000 }
 
 interface UnreadEntry {
   readonly size: number

@@ -1,3 +1,6 @@
+import os from 'node:os'
+import type { Writable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
 import {
   aclObjectsOf,
   completeBuiltinPolicies,
@@ -7,21 +10,24 @@ import {
   revivedTokens,
 } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
+import { deferred } from '../../lib/async/deferred.js'
 import { MusterError } from '../../lib/errors.js'
 import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
 import { consulEntries, exposedNames, formatSkipped, SkippedRecordList, restoreNotes } from '../../migration/index.js'
-import { catalogArchive, checkArchive, readArchive, stateLimit, type ConsulRecord } from '../../backup/index.js'
+import { catalogArchive, readArchive, type ConsulRecord } from '../../backup/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
-import { empty, type ApiResponse } from '../response/api-response.js'
+import { empty, gzipType, type ApiResponse } from '../response/api-response.js'
+import { defaultUnreadLimits } from '../response/unread-responses.js'
 import type { RouteDeps } from '../deps.js'
 import { applyConsistency } from '../reads/consistency.js'
 import type { ApiRequest, Route } from '../route.js'
 import { warningHeader } from '../middleware/registration-warnings.js'
-import { withUpload } from '../request/upload-file.js'
 
-/** Maximum archive size in bytes: far above any catalog that fits in memory. */
-const archiveLimit = 1024 * 1024 * 1024
+/** A restore holds the snapshot in memory, in addition to the catalog that it fills. A save needs as much. */
+const maxMemoryPercent = 50
+const maxSnapshotBytes = (): number =>
+  Math.floor((Math.min(os.totalmem(), process.constrainedMemory() || Infinity) * maxMemoryPercent) / 100)
 /** The reverted ACL objects that a note names. */
 const maxNames = 20
 
@@ -49,11 +55,12 @@ export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
       handler: new Restores(deps).restore,
     },
     uploads: true,
-    bodyLimit: () => archiveLimit,
+    // The archive starts with the size of its state, and is rejected there.
+    bodyLimit: () => Infinity,
   },
 ]
 
-/** Creates archives one at a time, since each is held in memory along with its source data. */
+/** Sends one archive at a time, since each holds a copy of the state in memory. */
 class Saves {
   readonly #deps: RouteDeps
   #last: Promise<unknown> = Promise.resolve()
@@ -64,24 +71,26 @@ class Saves {
 
   readonly save = (request: ApiRequest): Promise<ApiResponse> => {
     const signal = request.abortSignal()
+    const sent = deferred()
     const response = this.#last.then(async () => {
       if (signal.aborted) throw aborted('the client disconnected while its request was queued')
       // The token may have lost its permission while the request was queued.
       await request.reauthorize()
-      return save(this.#deps, request)
+      return save(this.#deps, request, sent.resolve)
     })
-    this.#last = response.catch(() => undefined)
+    signal.addEventListener('abort', sent.resolve)
+    this.#last = response.then(() => (signal.aborted ? undefined : sent.promise)).catch(() => undefined)
     return response
   }
 }
 
-async function save(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+async function save(deps: RouteDeps, request: ApiRequest, onSent: () => void): Promise<ApiResponse> {
   const { catalog, membership, settings, clock, lastContact } = deps
   const { stale } = await applyConsistency(deps, request)
   const { raft } = await membership.stats()
   const saved = await catalog.save({ stale })
   const term = Number(raft?.term ?? 1)
-  const bytes = await catalogArchive(saved, { datacenter: settings().datacenter, term, now: clock.now() })
+  const archive = catalogArchive(saved, { datacenter: settings().datacenter, term, now: clock.now() })
   const headers = [
     'X-Consul-Index',
     String(saved.revision),
@@ -90,7 +99,19 @@ async function save(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> 
     'X-Consul-Lastcontact',
     String(stale ? lastContact() : 0),
   ]
-  return { kind: 'bytes', status: 200, type: 'application/x-gzip', bytes, headers }
+  const start = (sink: Writable): void => {
+    // A client that stops reading would block the other saves.
+    const stalled = setTimeout(() => sink.destroy(), defaultUnreadLimits.timeoutMs).unref()
+    sink.on('drain', () => stalled.refresh())
+    // A failure destroys the response, so the client sees that it is incomplete.
+    void pipeline(archive, sink)
+      .catch(() => undefined)
+      .finally(() => {
+        clearTimeout(stalled)
+        onSent()
+      })
+  }
+  return { kind: 'stream', type: gzipType, headers, start }
 }
 
 /** Runs one restore at a time, since two would interleave their writes. */
@@ -120,10 +141,7 @@ class Restores {
   async #restore({ upload, reauthorize, query, cause }: ApiRequest): Promise<readonly string[]> {
     const { agent, catalog, changeLog, clock, log, settings } = this.#deps
     const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
-    const saved = await withUpload(settings().dataDir, upload(), async (chunks, file) => {
-      await checkArchive(chunks, { limit: stateLimit })
-      return readArchive(file(), { limit: stateLimit })
-    })
+    const saved = await readArchive(upload(), { limit: maxSnapshotBytes() })
     // The upload may have taken minutes.
     const { token } = await reauthorize()
     const { entries, notes } =

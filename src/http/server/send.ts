@@ -1,7 +1,7 @@
 import { constants, createGzip, gzip } from 'node:zlib'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
-import { text, type ApiResponse } from '../response/api-response.js'
+import { gzipType, text, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip, minGzipBytes, type SerializedBody, type PreparedBody } from '../response/prepared-body.js'
 import { layoutJson } from '../response/json-layout.js'
@@ -38,7 +38,11 @@ export function send(
   const common = options.closeConnection ? [...options.common, 'Connection', 'close'] : options.common
   const useGzip = acceptsGzip(request.headers['accept-encoding'])
   if (result.kind === 'stream') {
-    stream(response, result, { headers: [...common, ...result.headers], useGzip, abortSignal: options.abortSignal() })
+    stream(response, result, {
+      headers: [...common, ...result.headers],
+      useGzip: useGzip && result.type !== gzipType,
+      abortSignal: options.abortSignal(),
+    })
     return undefined
   }
   const flat = flatten(result, options.pretty)

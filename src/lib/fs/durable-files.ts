@@ -11,7 +11,7 @@ import {
   writeFileSync,
   type Stats,
 } from 'node:fs'
-import { open, rm, type FileHandle } from 'node:fs/promises'
+import { open, rm, writeFile, type FileHandle } from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError, errorCode } from '../errors.js'
 import { platform } from '../platform/index.js'
@@ -35,6 +35,8 @@ import { renameOver, renameOverSync } from './rename-over.js'
 const temporarySuffix = '.tmp'
 
 const privateMode = 0o600
+
+type Content = string | Uint8Array | AsyncIterable<Uint8Array>
 
 /**
  * Atomically and durably replaces a file. Blocks the event loop, so use it for small files at startup or where the next
@@ -78,7 +80,7 @@ export const replacePrivateFile = (file: string, content: string): Promise<void>
  */
 export const replaceVerified = <Result>(
   file: string,
-  content: string | Uint8Array,
+  content: Content,
   verify: (temporary: string) => Promise<Result>,
 ): Promise<Result> => recorded(file, () => replace(file, content, createPrivate, verify))
 
@@ -103,7 +105,7 @@ async function createPrivate(file: string): Promise<FileHandle> {
 
 async function replace<Result>(
   file: string,
-  content: string | Uint8Array,
+  content: Content,
   create: (temporary: string) => Promise<FileHandle>,
   verify: (temporary: string) => Promise<Result>,
 ): Promise<Result> {
@@ -112,7 +114,7 @@ async function replace<Result>(
   try {
     const handle = await create(temporary)
     try {
-      await handle.writeFile(content)
+      await writeFile(handle, content)
       await handle.sync()
     } finally {
       await handle.close()

@@ -6,6 +6,7 @@ import {
   type IncomingMessage,
   type RequestOptions,
 } from 'node:http'
+import { Readable } from 'node:stream'
 import { dial, type DialTarget } from '../net/dial.js'
 import { SocketStream } from './socket-stream.js'
 
@@ -65,8 +66,12 @@ export function dialRequest(
     : sent
 }
 
+export type RequestBody = string | Buffer | Readable
+
 /** Ends a request with `body`, and resolves when its response starts. Later errors surface in the response. */
-export const responseTo = (sent: ClientRequest, body?: string | Buffer): Promise<IncomingMessage> =>
+export const responseTo = (sent: ClientRequest, body?: RequestBody): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
-    sent.on('response', resolve).on('error', reject).end(body)
+    sent.on('response', resolve).on('error', reject)
+    if (body instanceof Readable) body.on('error', error => sent.destroy(error)).pipe(sent)
+    else sent.end(body)
   })

@@ -34,8 +34,8 @@ void t.test('a data directory of a newer format is neither opened nor marked as 
 
 void t.test("only the agent's own temporary files are removed from the data directory", async t => {
   const dataDir = temporaryDirectory(t)
-  const own = ['node-id.tmp', 'a.upload.tmp', 'registered/journal.tmp', 'etcd/members.json.tmp']
-  const others = ['notes.tmp', 'node-id', 'registered/journal', 'etcd/0.tmp', 'etcd/a.upload.tmp', 'mine/a.tmp']
+  const own = ['node-id.tmp', 'registered/journal.tmp', 'etcd/members.json.tmp']
+  const others = ['notes.tmp', 'node-id', 'registered/journal', 'etcd/0.tmp', 'mine/a.tmp']
   writeFiles(dataDir, Object.fromEntries([...own, ...others].map(name => [name, ''])))
   removeStaleTempFiles(dataDir, log)
   t.strictSame(

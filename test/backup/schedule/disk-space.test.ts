@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
-import { assertSpaceFor } from '../../../src/backup/schedule/disk-space.js'
+import { spaceForSnapshot } from '../../../src/backup/schedule/disk-space.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 /** It is nearly full below 10 MB. */
@@ -12,10 +12,7 @@ const storesIn = (dataDir: string) => [path.join(dataDir, 'store'), path.join(da
 
 t.test('a snapshot must not make the disk nearly full', async t => {
   const dataDir = temporaryDirectory(t)
-  await t.resolves(assertSpaceFor(5e6, disk(15), storesIn(dataDir)))
-  await t.rejects(assertSpaceFor(6e6, disk(15), storesIn(dataDir)), {
-    message: 'the disk has 15 MB free, but a snapshot needs 6 MB and must leave 10 MB for the store',
-  })
+  t.strictSame(await spaceForSnapshot(disk(15), storesIn(dataDir)), { free: 15e6, reserved: 10e6 })
 })
 
 for (const name of ['store/data.mdb', 'etcd/member/snap/db'])
@@ -24,6 +21,6 @@ for (const name of ['store/data.mdb', 'etcd/member/snap/db'])
     const file = path.join(dataDir, name)
     fs.mkdirSync(path.dirname(file), { recursive: true })
     fs.writeFileSync(file, randomBytes(1.5e6), { flush: true })
-    await t.resolves(assertSpaceFor(3e6, disk(15), storesIn(dataDir)))
-    await t.rejects(assertSpaceFor(4e6, disk(15), storesIn(dataDir)), { code: 'SNAPSHOT_NO_SPACE' })
+    const { reserved } = await spaceForSnapshot(disk(15), storesIn(dataDir))
+    t.equal(Math.floor(reserved / 1e6), 11)
   })

@@ -1,10 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
 import { SnapshotSchedule, type SnapshotScheduleDeps } from '../../../src/backup/schedule/snapshot-schedule.js'
-import { readArchive, writeArchive } from '../../../src/backup/index.js'
-import { MusterError } from '../../../src/lib/errors.js'
+import { readArchive } from '../../../src/backup/index.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
+import { archiveBytes } from '../../support/archive-bytes.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { needs } from '../../support/needs.js'
@@ -16,21 +17,22 @@ const hour = 60 * minute
 const ownId = '00000000-0000-4000-8000-00000000000a'
 const otherId = '00000000-0000-4000-8000-00000000000b'
 const meta = { ID: '1-7-0', Index: 7, Term: 1, Build: '0.4.0', Datacenter: 'dc1' }
-const archive = await writeArchive({ meta, records: [] }, 0)
+const archive = await archiveBytes({ meta, records: [] }, 0)
+const saved = (clusterId: string, bytes = archive) => ({ archive: Readable.from([bytes]), clusterId })
 
 /** A server that retains two hourly snapshots. Tests replace members of `deps`, and `restart` applies that. */
 function openServer(t: Test, directory = path.join(temporaryDirectory(t), 'new', 'backups')) {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const settings = { directory, interval: milliseconds(hour), retain: 2 }
-  const state = { clusterId: ownId, archive, error: undefined as Error | undefined }
+  const state = { clusterId: ownId, error: undefined as Error | undefined }
   const open = (changes: Partial<SnapshotScheduleDeps> = {}): SnapshotSchedule =>
     new SnapshotSchedule(
       {
         nodeName: 'n1',
         clusterId: () => state.clusterId,
-        save: () => (state.error === undefined ? Promise.resolve(state) : Promise.reject(state.error)),
-        assertSpace: () => Promise.resolve(),
+        save: () => (state.error === undefined ? Promise.resolve(saved(state.clusterId)) : Promise.reject(state.error)),
+        spaceIn: () => Promise.resolve({ free: archive.length + 10, reserved: 10 }),
         clock,
         log,
         ...changes,
@@ -120,7 +122,7 @@ t.test('a rebuilt cluster deletes no snapshot of the lost one, and continues the
 
 t.test('a snapshot never counts for another cluster than the one that it contains', async t => {
   const server = openServer(t)
-  server.restart({ save: () => Promise.resolve({ archive, clusterId: otherId }) })
+  server.restart({ save: () => Promise.resolve(saved(otherId)) })
   t.strictSame(await server.pollAfter(0), [])
 })
 
@@ -156,13 +158,12 @@ t.test('links and directories with the name of a snapshot are left alone', needs
 })
 
 t.test('a snapshot that fails deletes nothing, and is a problem until a retry succeeds', async t => {
-  const noSpace = new MusterError('SNAPSHOT_NO_SPACE', 'no space')
   const failures: readonly (readonly [RegExp, Partial<SnapshotScheduleDeps>])[] = [
     [/No cluster leader/, { save: () => Promise.reject(new Error('No cluster leader')) }],
-    [/unexpected EOF/, { save: () => Promise.resolve({ archive: archive.subarray(0, -9), clusterId: ownId }) }],
+    [/unexpected EOF/, { save: () => Promise.resolve(saved(ownId, archive.subarray(0, -9))) }],
     [
-      /no space/,
-      { assertSpace: (_, bytes) => (bytes === archive.length ? Promise.reject(noSpace) : Promise.resolve()) },
+      /too little for a snapshot that must leave 1 MB for the store/,
+      { spaceIn: () => Promise.resolve({ free: archive.length + 9, reserved: 10 }) },
     ],
   ]
   for (const [cause, changes] of failures) {
@@ -204,7 +205,7 @@ t.test('a snapshot that hangs is overdue after five minutes, and does not hold u
     const save: SnapshotScheduleDeps['save'] = () =>
       new Promise(resolve => {
         onSave(() => {
-          resolve(server.state)
+          resolve(saved(ownId))
         })
       })
     server.restart({ save }).start()

@@ -1,4 +1,4 @@
-import fs from 'node:fs'
+import { once } from 'node:events'
 import http from 'node:http'
 import t from 'tap'
 import { deferred } from '../../../src/lib/async/deferred.js'
@@ -7,7 +7,6 @@ import { until } from '../../support/until.js'
 import { openStream } from '../support/open-stream.js'
 import { ids, startWorld, type World } from './world.js'
 import { addToken, byName } from '../../acl/store/requests.js'
-import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const rules = ['agent', 'event', 'key', 'node', 'service', 'session']
   .map(word => `${word}_prefix "" { policy = "read" }`)
@@ -150,14 +149,16 @@ void t.test('a snapshot is not saved for a token that is deleted while its reque
 
 void t.test('a snapshot is not restored for a token that is deleted during the upload', async t => {
   const world = await startWorld(t)
-  const dataDir = temporaryDirectory(t)
-  world.server.update({ ...world.settings, dataDir })
   const { headers, revoke } = await revocable(world)
   const { bytes } = await world.get('/v1/snapshot', { headers })
-  const upload = http.request(`http://127.0.0.1:${world.port}/v1/snapshot`, { method: 'PUT', headers, agent: false })
+  const upload = http.request(`http://127.0.0.1:${world.port}/v1/snapshot`, {
+    method: 'PUT',
+    headers: { ...headers, Expect: '100-continue' },
+    agent: false,
+  })
   const response = new Promise<http.IncomingMessage>(resolve => upload.once('response', resolve))
+  await once(upload, 'continue')
   upload.write(bytes)
-  await until('the upload has started', () => fs.readdirSync(dataDir).length === 1)
   await revoke()
   const before = world.state()
   upload.end()
