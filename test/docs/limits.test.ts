@@ -11,6 +11,7 @@ import { readText } from '../support/read-text.js'
 const sources: Readonly<Record<string, string>> = {
   'URL and headers': 'config/resolve/http defaultHeaderBytes',
   'URL and headers of a forwarded request': 'cluster/rpc/protocol maxHeaderBytes',
+  'Part of a snapshot that must arrive within each `http_config.read_timeout`': 'http/server/timeouts minUploadBytes',
   'Path of a Unix socket': 'config/resolve/listeners maxSocketPathBytes',
   'Pipelined requests on a connection': 'http/server/pipeline-queue maxInFlight',
   'Request body, unless listed below': 'http/route defaultBodyLimit',

@@ -1,8 +1,11 @@
 import { once } from 'node:events'
+import type { ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import type { Settings } from '../../src/config/index.js'
+import { onReadTimeout } from '../../src/http/server/timeouts.js'
 import { milliseconds } from '../../src/lib/time/duration.js'
+import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
@@ -52,4 +55,31 @@ void t.test('HTTP timeouts that are zero or very long impose no limit', async t 
     const timeouts = { readHeaderTimeout: ms, readTimeout: ms, writeTimeout: ms, idleTimeout: ms }
     t.match(await untilClosed(t, timeouts, blocking('50ms', close)), /^HTTP\/1.1 404 /)
   }
+})
+
+void t.test('read_timeout starts again for a snapshot of which another MiB has arrived', async t => {
+  const upload = (url: string, bytesRead: number) => ({
+    headersSent: false,
+    req: { method: 'PUT', url, complete: false, socket: { bytesRead } },
+  })
+  const expiresAtOnce = (response: ReturnType<typeof upload>, expire = (): void => undefined): boolean => {
+    let isExpired = false
+    onReadTimeout(response as ServerResponse, 1, () => {
+      isExpired = true
+      expire()
+    })
+    return isExpired
+  }
+  const mib = 1024 * 1024
+  const denied = { ...upload('/v1/snapshot', mib), headersSent: true }
+  for (const response of [upload('/v1/kv/a', mib), upload('/v1/snapshot', mib - 1), denied])
+    t.ok(expiresAtOnce(response))
+
+  const flowing = upload('/v1/snapshot?dc=dc1', 0)
+  const totals = [mib, 2 * mib, 3 * mib, 4 * mib - 1, 9 * mib]
+  Object.defineProperty(flowing.req.socket, 'bytesRead', { get: () => totals.shift() })
+  let isExpired = false
+  t.notOk(expiresAtOnce(flowing, () => (isExpired = true)))
+  await until('the upload has stalled', () => isExpired)
+  t.strictSame(totals, [9 * mib])
 })

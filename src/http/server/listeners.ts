@@ -4,7 +4,7 @@ import http from 'node:http'
 import type { RequestListener, Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import type { Settings } from '../../config/index.js'
@@ -19,7 +19,7 @@ import {
   uploadLingerMs,
 } from '../../lib/http/reject-connection.js'
 import { listenTcp } from '../../lib/net/listen.js'
-import { timeoutOptions, withWriteTimeout } from './timeouts.js'
+import { onReadTimeout, timeoutOptions, withWriteTimeout } from './timeouts.js'
 import { clearSocketFile, setSocketPermissions } from './unix-socket.js'
 import { unencodedUrlResponse, type ParseError } from './unencoded-url.js'
 
@@ -94,7 +94,12 @@ function createApiServer({ http: config }: Settings, handler: RequestListener): 
     withWriteTimeout(handler, config),
   )
   server.on('clientError', (error, socket) => {
-    rejectMalformed(error, socket, server, config.maxHeaderBytes)
+    const reject = (): void => {
+      rejectMalformed(error, socket, server, config.maxHeaderBytes)
+    }
+    if (errorCode(error) === 'ERR_HTTP_REQUEST_TIMEOUT')
+      onReadTimeout(currentResponse(socket), server.requestTimeout, reject)
+    else reject()
   })
   allowHalfOpenClients(server)
   return server

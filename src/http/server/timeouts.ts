@@ -1,4 +1,4 @@
-import type { RequestListener, ServerOptions } from 'node:http'
+import type { RequestListener, ServerOptions, ServerResponse } from 'node:http'
 import type { Settings } from '../../config/index.js'
 import { maxTimerMs } from '../../lib/async/clock.js'
 
@@ -33,3 +33,26 @@ export function withWriteTimeout(handle: RequestListener, { writeTimeout }: Sett
     handle(request, response)
   }
 }
+
+/** What a snapshot's client must send in each `read_timeout`. */
+const minUploadBytes = 1024 * 1024
+
+/**
+ * Handles a request whose `read_timeout` has passed. A snapshot can have gigabytes, so it gets the same time again for
+ * as long as enough of it arrives.
+ * @param response of the request, if its headers are complete
+ */
+export function onReadTimeout(response: ServerResponse | undefined, ms: number, expire: () => void, counted = 0): void {
+  const received = response !== undefined && awaitsSnapshot(response) ? response.req.socket.bytesRead : 0
+  if (received - counted < minUploadBytes) {
+    expire()
+    return
+  }
+  const timer = setTimeout(() => {
+    if (response?.req.complete === false) onReadTimeout(response, ms, expire, received)
+  }, ms)
+  timer.unref()
+}
+
+const awaitsSnapshot = ({ req: { method, url = '', complete }, headersSent }: ServerResponse): boolean =>
+  method === 'PUT' && url.split('?')[0] === '/v1/snapshot' && !complete && !headersSent

@@ -184,6 +184,8 @@ class IncomingStream implements ResponseSink {
 
   #onData(payload: Buffer): void {
     if (this.response.writableEnded) return
+    // A snapshot can take longer than the timeout. The agent that received the request limits its whole time.
+    this.#uploadTimer?.refresh()
     if (this.#reservedBytes < requestBytes.maxBody && !this.reserve(payload.length)) this.response.destroy()
     // The copy releases the rest of the chunk that the payload arrived in.
     else if (!this.#request.push(Buffer.from(payload))) this.#stream.pause()
