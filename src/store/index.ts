@@ -4,6 +4,7 @@
 
 export * from './store.js'
 export { WriteQuota, type WritePriority } from './write-quota.js'
+export { missingInEtcd, type Replacement } from './room.js'
 export { noSpace as etcdFullError } from './etcd/client/protocol/errors.js'
 export { emptyStartFile, emptyStartSteps } from './empty-start.js'
 export { openMemoryStore } from './memory.js'

@@ -1,4 +1,5 @@
 import type { MusterError } from '../lib/errors.js'
+import type { Replacement } from './room.js'
 
 /**
  * The order in which a store that fills up rejects writes. `application`: the data of applications, which is rejected
@@ -17,6 +18,8 @@ export interface WriteQuotaOptions {
   readonly error: () => MusterError
   /** Returns the bytes that remain below the quota, for a store that can measure them at any time. */
   readonly measure?: () => number
+  /** See {@link WriteQuota.missingFor}. `available` is the bytes below the quota. */
+  readonly missingFor?: (replacement: Replacement, available: number) => number
 }
 
 /** With `measure`, the quota is measured again after this many bytes, in case something else has used the space. */
@@ -66,6 +69,12 @@ export class WriteQuota {
     }
     this.#inFlight += bytes
     return bytes
+  }
+
+  /** Estimates how many more bytes the store needs for a replacement of many entries. Returns 0 if it fits. */
+  missingFor(replacement: Replacement): number {
+    this.sample()
+    return Math.max(0, this.#options.missingFor?.(replacement, this.#available) ?? 0)
   }
 
   /** Reports the end of a write. It counts even if it failed, because its outcome may be unknown. */

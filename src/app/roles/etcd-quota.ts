@@ -1,5 +1,5 @@
 import { reserveOf, spaceOf, usedBytes, type EtcdSpace } from '../../store/etcd/supervisor/index.js'
-import { etcdFullError, WriteQuota, type EtcdStatus } from '../../store/index.js'
+import { etcdFullError, missingInEtcd, WriteQuota, type EtcdStatus } from '../../store/index.js'
 import { quotaProblems } from '../problems/server-problems.js'
 import type { RoleDeps } from './role.js'
 
@@ -12,7 +12,11 @@ export interface EtcdQuota {
 /** Applies `store.etcd.quota` to the etcd that this server runs, and reports how much of it is used. */
 export function openEtcdQuota({ settings, metrics, problems, log }: RoleDeps): EtcdQuota {
   const space = spaceOf(settings.etcd.quotaBytes)
-  const writes = new WriteQuota({ reserve: reserveOf(space), error: etcdFullError })
+  const writes = new WriteQuota({
+    reserve: reserveOf(space),
+    error: etcdFullError,
+    missingFor: replacement => missingInEtcd(replacement, space.quota),
+  })
   const storeLog = log.child('store')
   let used: number | undefined
   metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => used ?? Number.NaN)

@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs'
 import { diskMargin } from '../../lib/fs/disk-margin.js'
+import { missingInLmdb } from '../room.js'
 import { WriteQuota } from '../write-quota.js'
 import { noRoom } from './errors.js'
 import type { DatabaseHandle } from './handle.js'
@@ -21,6 +22,7 @@ export function diskQuota(handle: Pick<DatabaseHandle, 'database'>, directory: s
   const margin = diskMargin(statfsSync(directory))
   return new WriteQuota({
     reserve: margin / 4,
+    missingFor: missingInLmdb,
     error: () => noRoom(directory, 'the remaining space on its disk is reserved for health checks'),
     measure: () => {
       try {
