@@ -66,6 +66,9 @@ export interface EmbeddedOptions {
  */
 const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 
+/** Reading an entry copies its value, which may have megabytes. */
+const loadSliceSize = 16
+
 /** A key's state in the index. Mutated in place so that frequently written keys create no old-generation garbage. */
 type IndexedKeyState = { -readonly [Field in keyof KeyState]: KeyState[Field] }
 
@@ -105,7 +108,7 @@ export class EmbeddedStore implements Store {
   load(): Promise<Snapshot> {
     return this.#batches.between(async () => {
       const entries: StoreEntry[] = []
-      await runInSlices(visiting(this.#engine.entries(0), entry => entries.push(entry)))
+      await runInSlices(visiting(this.#engine.entries(0), entry => entries.push(entry), loadSliceSize))
       return { revision: this.#hub.revision, entries }
     })
   }
