@@ -172,6 +172,8 @@ export interface RouteDeps {
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
   /** The LAN cluster port that the agent has bound. 0 if it has none, for example because another process holds it. */
   readonly clusterPort?: number | undefined
+  /** The `-http-addr` for commands on this machine; undefined if the API does not listen. */
+  readonly localAddress: () => string | undefined
   /** Enrolls the agent with a join token, and resolves with whether it will restart. */
   readonly enroll: (token: string, addresses: readonly string[]) => Promise<boolean>
   /** Undefined on a client agent. */

@@ -3,7 +3,7 @@ import type { ClusterChange } from '../../cluster/index.js'
 import { Templates, type RecordStore } from '../../consumers/template/index.js'
 import { listsInstances } from '../../model/consumers/templates.js'
 import { templateGroup, type ObservedCheck } from '../../model/observed-check.js'
-import type { HttpServer } from '../../http/index.js'
+import { localApiAddress, type HttpServer } from '../../http/index.js'
 import { pause } from '../../lib/async/pause.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
@@ -209,8 +209,6 @@ export class DeclaredTemplates {
 
 /** Points template commands at this agent, unless the agent's own environment sets CONSUL_HTTP_ADDR. */
 function connectionEnv(addresses: HttpServer['addresses']): NodeJS.ProcessEnv {
-  const address = addresses.find(({ scheme }) => scheme === 'http') ?? addresses[0]
-  if (address === undefined || isNonEmpty(process.env.CONSUL_HTTP_ADDR)) return {}
-  const url = address.url.replace('//0.0.0.0:', '//127.0.0.1:').replace('//[::]:', '//127.0.0.1:')
-  return { CONSUL_HTTP_ADDR: url.replace(/^http:\/\//, '') }
+  const address = localApiAddress(addresses)
+  return address === undefined || isNonEmpty(process.env.CONSUL_HTTP_ADDR) ? {} : { CONSUL_HTTP_ADDR: address }
 }

@@ -33,6 +33,13 @@ export interface BoundAddress {
   readonly url: string
 }
 
+/** Returns the `-http-addr` with which a command on this machine reaches the API, if the API listens. */
+export function localApiAddress(addresses: readonly BoundAddress[]): string | undefined {
+  const address = addresses.find(({ scheme }) => scheme === 'http') ?? addresses[0]
+  const url = address?.url.replace('//0.0.0.0:', '//127.0.0.1:').replace('//[::]:', '//127.0.0.1:')
+  return url?.replace(/^http:\/\//, '')
+}
+
 export interface ListenerHandlers {
   readonly request: RequestListener
   /** Registers a new connection. Returns false if its client has too many. */

@@ -16,6 +16,7 @@ import { Endpoints, type EndpointDeps } from './endpoint.js'
 import { FastPath } from './fast-path.js'
 import {
   listenerOpener,
+  localApiAddress,
   openListeners,
   type OpenListener,
   type BoundAddress,
@@ -115,6 +116,7 @@ class AgentHttpServer implements HttpServer {
       traceDns: options.traceDns,
       stopAgent: options.stopAgent,
       clusterPort: options.clusterPort,
+      localAddress: () => localApiAddress(this.addresses),
       enroll: options.enroll,
       init: options.init,
       joinTokens: options.joinTokens,
