@@ -7,7 +7,7 @@ interface SavedCatalog {
   readonly entries: readonly SnapshotRecord[]
 }
 
-interface ArchiveOrigin {
+export interface ArchiveOrigin {
   readonly datacenter: string
   /** The Raft term. */
   readonly term: number
@@ -15,12 +15,12 @@ interface ArchiveOrigin {
   readonly now: number
 }
 
+export const snapshotId = (revision: number, { term, now }: ArchiveOrigin): string =>
+  `${term}-${revision}-${Math.floor(now)}`
+
 /** Returns the archive of a catalog that this server has saved. */
-export function catalogArchive(
-  { revision, entries }: SavedCatalog,
-  { datacenter, term, now }: ArchiveOrigin,
-): AsyncIterable<Buffer> {
-  const id = `${term}-${revision}-${Math.floor(now)}`
-  const meta = { ID: id, Index: revision, Term: term, Build: version, Datacenter: datacenter }
+export function catalogArchive({ revision, entries }: SavedCatalog, origin: ArchiveOrigin): AsyncIterable<Buffer> {
+  const { datacenter, term, now } = origin
+  const meta = { ID: snapshotId(revision, origin), Index: revision, Term: term, Build: version, Datacenter: datacenter }
   return writeArchive({ meta, records: entries }, now)
 }

@@ -3,7 +3,8 @@ import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { MusterError } from '../lib/errors.js'
 import type { CauseSource } from '../model/changes.js'
 import type { Condition, LeaseId, Revision, Snapshot, StoreWrite } from '../store/index.js'
-import type { AclScope, SavedAt, SavedEntry } from './saved-state.js'
+import type { RestoreOptions } from './restore/options.js'
+import type { SavedEntry } from './saved-state.js'
 import type { HealthReads } from './service-health.js'
 import type { Session } from './sessions/types.js'
 import type { TableReads } from './tables.js'
@@ -100,10 +101,10 @@ export interface CatalogWrites {
    * Restores a snapshot by writing the difference, and resolves to notes for the operator. A large state takes several
    * transactions, during which readers see a mix of old and new. Only a server without other members adopts the
    * snapshot's cluster ID, since members would otherwise be locked out.
-   * @param savedAt makes a single server continue above the snapshot's revision
-   * @param acls makes the restore retain the credentials of the members and the operator
+   * Calls on one server must not overlap.
+   * @throws MusterError RESTORE_INCOMPLETE; with any other error, it has replaced nothing
    */
-  restore(saved: readonly SavedEntry[], savedAt?: SavedAt, acls?: AclScope): Promise<readonly string[]>
+  restore(saved: readonly SavedEntry[], options?: RestoreOptions): Promise<readonly string[]>
   /** Resolves when reads reflect every write acknowledged before the call. A no-op on an embedded store. */
   barrier(options?: BarrierOptions): Promise<void>
 }

@@ -21,8 +21,9 @@ import {
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
 import { overwritingUnreadable } from './overwrite-unreadable.js'
+import type { RestoreOptions } from './restore/options.js'
 import { restoreSnapshot } from './restore/restore.js'
-import { savedPart, type AclScope, type SavedAt, type SavedEntry } from './saved-state.js'
+import { savedPart, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
 import type { UnreadableHandler } from './table-set.js'
@@ -67,6 +68,8 @@ const maxLag = 15_000
 export class Catalog extends CatalogState implements CatalogWrites {
   /** Resolves once the state is loaded, and rejects if it never will be. */
   readonly whenLoaded: Promise<void>
+  /** Whether this server is running a restore. */
+  isRestoring = false
   readonly #clock: Clock
   readonly #holdTimeout: Duration
   readonly #quota: WriteQuota | undefined
@@ -212,8 +215,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return runInSlices(savedPart(await (await this.#opened()).load({ local: stale })))
   }
 
-  async restore(entries: readonly SavedEntry[], savedAt?: SavedAt, acls?: AclScope): Promise<readonly string[]> {
-    await this.barrier()
+  async restore(entries: readonly SavedEntry[], options: RestoreOptions = {}): Promise<readonly string[]> {
     const store = await this.#opened()
     const commit = async (step: Transaction): Promise<boolean> => {
       this.#assertOpen()
@@ -222,7 +224,9 @@ export class Catalog extends CatalogState implements CatalogWrites {
       await this.#waitForRevision(revision)
       return ok
     }
-    return restoreSnapshot({ catalog: this, store, commit }, { entries, savedAt, acls }, this.#clock.now())
+    this.isRestoring = true
+    const deps = { catalog: this, store, quota: this.#quota, clock: this.#clock, commit }
+    return restoreSnapshot(deps, entries, options).finally(() => (this.isRestoring = false))
   }
 
   async renewSession(id: string): Promise<Session | undefined> {

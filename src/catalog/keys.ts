@@ -70,6 +70,10 @@ export const importsKey = 'imports/record'
 /** Stores the secret that the servers of a cluster share. */
 export const clusterKeyKey = 'cluster-key/secret'
 export const clusterIdKey = 'cluster-id/id'
+/** Leased key held by the server that restores a snapshot. */
+export const restoreLockKey = 'restore-lock/holder'
+/** Exists from the first change of a restore until a restore succeeds. */
+export const incompleteRestoreKey = 'restore/incomplete'
 export const wanServerKey = (datacenter: string, id: string): string =>
   ['wan', escape(datacenter), escape(id.toLowerCase())].join('/')
 

@@ -3,7 +3,7 @@ import { sameName } from '../lib/text/same-name.js'
 import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
-import { awaitedNodeKey, clusterIdKey, nodeKey, tableOf } from './keys.js'
+import { awaitedNodeKey, clusterIdKey, historyKey, nodeKey, tableOf } from './keys.js'
 import { encodeAwaitedNode } from './members/awaited-node.js'
 import { decodeMember } from './members/member-codec.js'
 
@@ -53,7 +53,6 @@ export interface SavedAt {
 export interface AclScope {
   readonly datacenter: string
   readonly isSecondary: boolean
-  readonly isFromConsul?: boolean
   /** The accessor of the token that runs the restore. */
   readonly caller?: string | undefined
 }
@@ -86,10 +85,15 @@ export function clusterIdOf(saved: readonly SavedEntry[]): string | undefined {
   return isUuid(id) ? id : undefined
 }
 
+const aclHistoryKey = historyKey('acl.declared')
+
+/** Whether an entry is an ACL object, a join token, an enrollment or a record about them. */
+export const isAclEntry = ({ key }: SavedEntry): boolean => key.startsWith('acl-') || key === aclHistoryKey
+
 /** Adds the ACL entries of `other` to a snapshot that has none. */
 export const withAclEntries = (saved: readonly SavedEntry[], other: readonly SavedEntry[]): readonly SavedEntry[] => [
   ...saved,
-  ...other.filter(({ key }) => tableOf(key).startsWith('acl-')),
+  ...other.filter(isAclEntry),
 ]
 
 /**
@@ -133,11 +137,14 @@ export function readEntry<Value>(
 /** Limits per transaction that every store accepts. An external etcd allows 128 operations and 1.5 MiB. */
 const maxWrites = 100
 const maxBytes = 1024 * 1024
+/** A value may have megabytes. */
+const comparedPerSlice = 32
 
 /**
  * Returns the transactions that turn the snapshot tables of `present` into `saved`. Writes only the difference, so
- * unchanged entries cause no notifications. Deletions come first, then puts in dependency order. The cluster ID is
- * last, because agents that remember it return as soon as it is written.
+ * unchanged entries cause no notifications. Deletions come first to make room, then puts in dependency order. ACL
+ * entries are deleted only after the puts, so that an interruption leaves the operator a token. The cluster ID is last,
+ * because agents that remember it return as soon as it is written.
  * @param adoptsId whether the snapshot's cluster ID, if it has one, replaces the present one
  */
 export function* restoreSteps(
@@ -150,14 +157,23 @@ export function* restoreSteps(
   const target = yield* valuesByKey(yield* filtering(saved, isRestored))
   const current = yield* valuesByKey(yield* filtering(present, isRestored))
   const deletes = writesByTable()
-  yield* visiting(current.keys(), key => {
-    if (!target.has(key)) deletes.get(tableOf(key))?.push({ kind: 'delete', key })
+  const aclDeletes = writesByTable()
+  yield* visiting(current, ([key, value]) => {
+    const byTable = isAclEntry({ key, value }) ? aclDeletes : deletes
+    if (!target.has(key)) byTable.get(tableOf(key))?.push({ kind: 'delete', key })
   })
   const puts = writesByTable()
-  yield* visiting(target, ([key, value]) => {
-    if (!isEqual(current.get(key), value)) puts.get(tableOf(key))?.push({ kind: 'put', key, value })
-  })
-  return yield* inSteps([...[...deletes.values()].reverse(), ...puts.values()].flat())
+  yield* visiting(
+    target,
+    ([key, value]) => {
+      if (!isEqual(current.get(key), value)) puts.get(tableOf(key))?.push({ kind: 'put', key, value })
+    },
+    comparedPerSlice,
+  )
+  const reversed = (byTable: typeof deletes): readonly StoreWrite[][] => [...byTable.values()].reverse()
+  const putsOfTables = [...puts.values()]
+  const putsOfId = putsOfTables.splice(-1)
+  return yield* inSteps([...reversed(deletes), ...putsOfTables, ...reversed(aclDeletes), ...putsOfId].flat())
 }
 
 function* valuesByKey(entries: readonly SavedEntry[]): Work<ReadonlyMap<string, Uint8Array>> {

@@ -14,14 +14,17 @@ import {
   awaitedNodeKey,
   declaredKey,
   enrollmentKey,
+  incompleteRestoreKey,
   initialTokenKey,
   joinTokenKey,
   lockDelayKey,
   reapKey,
+  restoreLockKey,
   revivedTokenKey,
   leaderKey,
 } from './keys.js'
 import { decodeAwaitedNode } from './members/awaited-node.js'
+import { decodeIncompleteRestore } from './restore/incomplete-restore.js'
 import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
 import { ClusterIdTable } from './tables/cluster-id.js'
@@ -126,6 +129,17 @@ const enrollmentTables = (topics: Topics) => ({
 })
 
 const restoreTables = (topics: Topics) => ({
+  /** Its holder is a node name. */
+  restoreLock: new LeaseMarkTable(topics, 'restore-lock', () => restoreLockKey),
+  /** Has at most one row. */
+  incompleteRestores: new NamedRows(topics, {
+    prefix: 'restore',
+    topic: 'restores',
+    keyOf: () => incompleteRestoreKey,
+    decode: decodeIncompleteRestore,
+    idOf: ({ server }) => server,
+    nameOf: ({ server }) => server,
+  }),
   /** By node ID. */
   initialTokens: new NamedRows(topics, {
     prefix: 'acl-initial',

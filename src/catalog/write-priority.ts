@@ -8,6 +8,8 @@ import { keyComponents, kvKey, lockKey, tableOf } from './keys.js'
 type Put = Extract<PlannedWrite, { readonly kind: 'put' }>
 
 const membershipTables = new Set(['member', 'alive', 'reap', 'awaited-node', 'steward', 'wan'])
+/** A restore is one way to empty a full store. */
+const restoreTables = new Set(['restore', 'restore-lock'])
 const registrationTables = new Set(['node', 'service', 'check'])
 
 /** Far more than the locks of drains and deployments store. */
@@ -42,7 +44,7 @@ function isOperatorKey(put: Put, { origins }: CatalogReads): boolean {
 }
 
 function isHealth({ key, value }: Put, { checks, revision }: CatalogReads): boolean {
-  if (tableOf(key) !== 'check') return membershipTables.has(tableOf(key))
+  if (tableOf(key) !== 'check') return membershipTables.has(tableOf(key)) || restoreTables.has(tableOf(key))
   const { node, id, status } = decodeCheck({ key, value, created: revision, modified: revision })
   const existing = checks.get(node, id)
   return existing === undefined ? isMaintenanceCheck(id) : existing.status !== status

@@ -57,6 +57,7 @@ export const problemSeverities = {
   'etcd-full': 'error',
   'snapshot-failed': 'error',
   'snapshot-overdue': 'error',
+  'restore-incomplete': 'error',
   'declared-conflict': 'warning',
   'declared-rejected': 'error',
   'declared-unreadable': 'error',

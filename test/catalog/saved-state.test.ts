@@ -73,6 +73,11 @@ void t.test('a snapshot restore writes entries in dependency order and deletes t
     stepsOf(present, saved).flatMap(({ then }) => then.map(write => (write.kind === 'delete-range' ? '' : write.key)))
   t.strictSame(keys([], some), ['node/n', 'service/n/s', 'check/n/c', 'session/s'])
   t.strictSame(keys(some, []), ['session/s', 'check/n/c', 'service/n/s', 'node/n'])
+  t.strictSame(
+    keys(['acl-token/old', 'kv/old'].map(entry), ['acl-token/new', 'kv/new'].map(entry)),
+    ['kv/old', 'kv/new', 'acl-token/new', 'acl-token/old'],
+    'there is a token at any time',
+  )
   t.end()
 })
 
@@ -162,11 +167,11 @@ void t.test('a snapshot can be restored into the same catalog and into an empty 
   t.not(JSON.stringify(shown(catalog)), JSON.stringify(before))
   const at = catalog.revision
   await catalog.restore(saved.entries)
-  const restoredAt = catalog.revision
+  const { entries: restored, revision: restoredAt } = await catalog.save()
   t.ok(restoredAt > at)
   t.strictSame(shown(catalog), before)
   await catalog.restore(saved.entries)
-  t.equal(catalog.revision, restoredAt, 'a second restore writes nothing')
+  t.strictSame(await catalog.save().then(({ entries }) => entries), restored, 'a second restore changes no entry')
   const other = await open()
   await other.restore(saved.entries)
   t.strictSame(shown(other), before)

@@ -9,6 +9,7 @@ const exceptions = new Map([
   ['local-credential', 'The agent deletes it when it stops, and never reads that of an earlier run.'],
   ['etcd/former-N/', 'It is a copy for the operator, which no agent reads.'],
   ['start-empty', 'The operator creates it, and the next start deletes it.'],
+  ['before-restore/', 'It has copies for the operator, which no agent reads.'],
   ['.gitignore', 'It is newer than the previous release.'],
   ['serf/encrypt.json', 'It is newer than the previous release.'],
 ])

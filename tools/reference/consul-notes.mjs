@@ -96,7 +96,7 @@ export const endpointNotes = {
   '/v1/internal/acl/authorize':
     'the `operator` rule decides about the resource `peering`; `peering` rules have no effect',
   '/v1/snapshot':
-    "uses the same container format (gzip, tar, checksums); muster can restore Consul's snapshots, but Consul cannot restore muster's",
+    "uses the same container format (gzip, tar, checksums); muster can restore Consul's snapshots, but Consul cannot restore muster's; restores the ACLs of the cluster's own snapshot only with `?acl`",
 }
 
 /** Consul endpoints for which muster returns 404, with the reason. Excludes the service mesh. */
@@ -159,7 +159,8 @@ export const commandNotes = {
   'version': "`Version` is muster's own",
   'snapshot save': "writes muster's own format, see `/v1/snapshot`",
   'snapshot decode': "also reads muster's snapshots, whose records have other fields",
-  'snapshot restore': "also restores Consul's snapshots, and reports the data that it skips",
+  'snapshot restore':
+    "also restores Consul's snapshots, and reports the data that it skips; restores the ACLs of the cluster's own snapshot only with `-acl`",
   'snapshot inspect': "also reads Consul's snapshots, and reports the data that a restore would skip",
   'operator usage instances': 'prints a single table',
   'operator raft remove-peer': 'rejected if the cluster would lose quorum',

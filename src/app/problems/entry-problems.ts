@@ -22,7 +22,9 @@ export const unreadableEntryProblems =
       // The keys of other tables contain IDs that act as credentials, such as those of sessions.
       const isVisible = (name: string): boolean =>
         table === 'kv' ? authorizer.allows('key', 'read', name) : authorizer.allows('acl', 'write')
-      const remedy = remedies.get(table) ?? 'restore a snapshot with "muster snapshot restore"'
+      const remedy =
+        remedies.get(table)
+        ?? `restore a snapshot with "muster snapshot restore${table.startsWith('acl-') ? ' -acl' : ''} FILE"`
       return {
         code: 'catalog-unreadable',
         subject: table,

@@ -1,5 +1,11 @@
 import { describeRevived, revivedTokens } from '../../acl/store/index.js'
-import { awaitedNodesOf, type CatalogReads } from '../../catalog/index.js'
+import {
+  awaitedNodesOf,
+  interruptedRestore,
+  remedyOfIncomplete,
+  type Catalog,
+  type CatalogReads,
+} from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { countWithNames } from '../../lib/text/count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
@@ -20,6 +26,15 @@ export const restoreProblems =
           'if the address of the server has changed, run "muster join ADDRESS" on those machines; run "muster remove NODE" for a machine that is gone. They are in "muster catalog nodes", but not in "muster members"',
       },
     ]
+  }
+
+export const interruptedRestoreProblems =
+  (catalog: Catalog, nodeName: string, datacenter: string): ProblemSource =>
+  () => {
+    const record = interruptedRestore(catalog, { name: nodeName, isRestoring: catalog.isRestoring })
+    if (record === undefined) return []
+    const cause = `a restore on ${record.server} was interrupted, so the state is a mix of the snapshot and the previous state`
+    return [{ code: 'restore-incomplete', subject: datacenter, cause, remedy: remedyOfIncomplete(record) }]
   }
 
 /** @param ca returns the public key of the servers' current CA */

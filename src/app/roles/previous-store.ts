@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { Catalog, countWrittenData, isSaved } from '../../catalog/index.js'
+import { Catalog, countWrittenData, incompleteRestoreKey, isSaved } from '../../catalog/index.js'
 import type { CatalogSummary } from '../../cluster/index.js'
 import type { Declared, Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -89,7 +89,7 @@ export class PreviousStore {
   /** Returns the contents without the entries that apply only to the single server. */
   async read(): Promise<Snapshot> {
     const { revision, entries } = await withStore(this.#directory, store => store.load())
-    return { revision, entries: entries.filter(({ key }) => isSaved(key)) }
+    return { revision, entries: entries.filter(({ key }) => isSaved(key) || key === incompleteRestoreKey) }
   }
 
   /** Renames the directory to `store.imported`. */

@@ -31,7 +31,7 @@ import { MirrorTask } from '../../migration/index.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
 import { postdatedTokenProblems } from '../problems/postdated-tokens.js'
-import { restoreProblems, revivedTokenProblems } from '../problems/restore-problems.js'
+import { interruptedRestoreProblems, restoreProblems, revivedTokenProblems } from '../problems/restore-problems.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds, isClosedPort } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
@@ -154,6 +154,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
     rejectionProblems(() => membership.rejection, settings.nodeName),
     restoreProblems(catalog, datacenter),
+    interruptedRestoreProblems(catalog, settings.nodeName, datacenter),
     unreadableEntryProblems(catalog),
     outdatedProblems(() => knownAgents(membership, datacenter)),
   )

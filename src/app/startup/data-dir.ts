@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { openPersistence, type Persistence } from '../../agent/index.js'
+import { replacedStatesFolder } from '../../backup/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
@@ -128,6 +129,7 @@ const folders: readonly { readonly folder: string; readonly names?: readonly str
   { folder: 'checks' },
   { folder: 'checks/state' },
   { folder: 'config' },
+  { folder: replacedStatesFolder },
   { folder: 'etcd', names: ['members.json'] },
 ]
 

@@ -10,9 +10,9 @@ import { decodeAwaitedNode, encodeAwaitedNode } from '../members/awaited-node.js
 import {
   clusterIdOf,
   forMembers,
+  isAclEntry,
   readEntry,
   restoreSteps,
-  type AclScope,
   type SavedAt,
   type SavedEntry,
 } from '../saved-state.js'
@@ -20,6 +20,7 @@ import type { Node } from '../types.js'
 import { checksOf, type Session } from '../sessions/types.js'
 import { haveSameAcls, retainCredentials } from './credentials.js'
 import { Entries } from './entries.js'
+import type { RestoreOptions } from './options.js'
 import { delayForUnknownHolders, retainLocks } from './locks.js'
 
 /*
@@ -27,10 +28,10 @@ import { delayForUnknownHolders, retainLocks } from './locks.js'
  * In the cluster that saved the snapshot, the present members show which machines are alive.
  */
 
-export interface RestoreInput {
+export interface RestoreInput extends RestoreOptions {
   readonly entries: readonly SavedEntry[]
-  readonly savedAt: SavedAt | undefined
-  readonly acls: AclScope | undefined
+  /** Set if an interrupted restore has written a part of another cluster's snapshot, which then looks like its own. */
+  readonly isForeign: boolean
 }
 
 export interface RestorePlan {
@@ -41,6 +42,8 @@ export interface RestorePlan {
   readonly dead: readonly Node[]
   /** Set if programs may hold locks that this cluster does not know of. No lock is given away for this long. */
   readonly lockDelay: Duration | undefined
+  readonly isForeign: boolean
+  readonly replacesAcls: boolean
   /** For the operator. */
   readonly notes: readonly string[]
 }
@@ -59,14 +62,15 @@ type Reads = Pick<CatalogReads, 'revision' | 'members' | 'clusterId' | 'awaitedN
 export function* planRestore(
   state: Reads,
   present: readonly StoreEntry[],
-  { entries: snapshot, savedAt, acls }: RestoreInput,
+  input: RestoreInput,
   now: number,
 ): Work<RestorePlan> {
+  const { entries: snapshot, savedAt, acls, isForeign } = input
   const { members, clusterId, awaitedNodes } = state
   const memberId = (node: string): string | undefined => members.named(node).find(one => one.state !== 'left')?.info.id
   const adapted = forMembers(snapshot, memberId)
   const savedId = clusterIdOf(snapshot)
-  const isOwn = savedId !== undefined && savedId === clusterId.get()
+  const isOwn = !isForeign && savedId !== undefined && savedId === clusterId.get()
   const isAlone = members.count - members.countOf('left') <= 1
   // While nodes are awaited, the operator may still be choosing among the snapshots of the lost cluster.
   const isRebuilt = isAlone && (!isOwn || awaitedNodes.count > 0)
@@ -90,16 +94,21 @@ export function* planRestore(
   yield* retainEntriesOfMembers(saved, present, memberNodes)
   const live = yield* Entries.of(present)
   // A single server without a configured role has no cluster ID, and neither have the snapshots of early releases.
-  const isOwnWithoutId = savedId === undefined && acls?.isFromConsul !== true && haveSameAcls(saved, live)
+  const isOwnWithoutId = !isForeign && savedId === undefined && input.isFromConsul !== true && haveSameAcls(saved, live)
   const origin = isOwnWithoutId ? { isOwn: true, isRebuilt: false } : { isOwn, isRebuilt }
   retainLocks(saved, live, knowsHolders)
   const lockDelay = knowsHolders ? undefined : delayForUnknownHolders(saved)
-  const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, ...origin, now })
+  const replacesAcls = input.replacesAcls === true || !origin.isOwn || origin.isRebuilt
+  const notes = acls !== undefined && replacesAcls ? retainCredentials(saved, live, { ...acls, ...origin, now }) : []
 
-  const restored = yield* filtering(saved.values(), entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))
-  const steps = yield* restoreSteps(present, [...awaited, ...restored], isAlone)
+  const isReplaced = (entry: SavedEntry): boolean => replacesAcls || !isAclEntry(entry)
+  const restored = yield* filtering(
+    saved.values(),
+    entry => isReplaced(entry) && !isAwaitedEntry(entry) && !isOfDeadNode(entry),
+  )
+  const steps = yield* restoreSteps(yield* filtering(present, isReplaced), [...awaited, ...restored], isAlone)
   const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
-  return { steps, skipTo, dead, lockDelay, notes }
+  return { steps, skipTo, dead, lockDelay, isForeign: !origin.isOwn, replacesAcls, notes }
 }
 
 const nodesIn = (entries: readonly SavedEntry[]): readonly Node[] =>

@@ -34,6 +34,7 @@ const topics: ReadonlyMap<string, string> = new Map(
     'registrations': 'registrations',
     'request': 'requests',
     'restart': 'configuration',
+    'restore': 'snapshot',
     'server': 'server',
     'snapshot': 'snapshot',
     'source': 'docker',

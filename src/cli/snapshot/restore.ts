@@ -6,19 +6,24 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { fileArgument, openSnapshot, readSnapshot } from './snapshot-file.js'
 
+/** The flags that are parameters of the API. */
+const parameters = ['acl', 'no-copy', 'allow-unprotected']
+
 export const command: CliCommand = {
   usage: 'snapshot restore [options] FILE',
   description:
-    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost, '
-    + "but the members' tokens, removals and the management token in the servers' files are retained. "
-    + 'Deleted tokens that become valid again are listed by ID. A damaged file is '
-    + 'rejected before anything changes. Agents re-register their services automatically. Consul snapshots can be '
+    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost. '
+    + 'The server first saves the state that it replaces, and the command prints how to go back. '
+    + 'If this running cluster has saved the snapshot, ACL objects and join tokens stay as they are. '
+    + 'A file that is damaged or does not fit is rejected before anything changes. Consul snapshots can be '
     + 'restored too: data that muster does not support is skipped and reported.',
   examples: [
     ['muster snapshot restore backup.snap', 'in this datacenter'],
     ['muster snapshot inspect consul.snap', 'preview what would be skipped in a Consul snapshot'],
   ],
   flags: [
+    { name: 'acl', type: 'bool', help: "also restore the ACL objects and join tokens of this cluster's own snapshot" },
+    { name: 'no-copy', type: 'bool', help: 'do not save the state that the restore replaces' },
     {
       name: 'allow-unprotected',
       type: 'bool',
@@ -32,7 +37,7 @@ export const command: CliCommand = {
     // A pipe can be read only once. The server also verifies the archive before it changes anything.
     if ((await fs.stat(file).catch(() => undefined))?.isFile() === true) await readSnapshot(file, checkArchive)
     const archive = await openSnapshot(file)
-    const query = flagIsSet(flags, 'allow-unprotected') ? { 'allow-unprotected': '' } : {}
+    const query = Object.fromEntries(parameters.filter(name => flagIsSet(flags, name)).map(name => [name, '']))
     const response = await (
       await ApiClient.connect(flags, io)
     )

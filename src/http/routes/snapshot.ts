@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import os from 'node:os'
 import type { Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -11,10 +12,27 @@ import {
 } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
-import { MusterError } from '../../lib/errors.js'
-import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
+import { shellWord } from '../../lib/text/shell-word.js'
+import {
+  clusterIdOf,
+  restoreBusyError,
+  withAclEntries,
+  type PendingRestore,
+  type RestoreOptions,
+  type SavedEntry,
+  type Token,
+  type Undo,
+} from '../../catalog/index.js'
 import { consulEntries, exposedNames, formatSkipped, SkippedRecordList, restoreNotes } from '../../migration/index.js'
-import { catalogArchive, readArchive, type ConsulRecord } from '../../backup/index.js'
+import {
+  catalogArchive,
+  pruneReplacedStates,
+  readArchive,
+  saveReplacedState,
+  spaceForRestore,
+  type ConsulRecord,
+} from '../../backup/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
 import { empty, gzipType, type ApiResponse } from '../response/api-response.js'
@@ -46,6 +64,8 @@ export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Restore the state from a snapshot',
       parameters: {
+        'acl': 'Also restore the ACL objects and join tokens of a snapshot that this cluster has saved.',
+        'no-copy': 'Do not save the state that the restore replaces.',
         'allow-unprotected':
           'Restore a Consul snapshot with ACLs even if this cluster serves its data without a token.',
       },
@@ -85,12 +105,10 @@ class Saves {
 }
 
 async function save(deps: RouteDeps, request: ApiRequest, onSent: () => void): Promise<ApiResponse> {
-  const { catalog, membership, settings, clock, lastContact } = deps
+  const { catalog, membership, lastContact } = deps
   const { stale } = await applyConsistency(deps, request)
-  const { raft } = await membership.stats()
   const saved = await catalog.save({ stale })
-  const term = Number(raft?.term ?? 1)
-  const archive = catalogArchive(saved, { datacenter: settings().datacenter, term, now: clock.now() })
+  const archive = catalogArchive(saved, await originOf(deps))
   const headers = [
     'X-Consul-Index',
     String(saved.revision),
@@ -114,7 +132,17 @@ async function save(deps: RouteDeps, request: ApiRequest, onSent: () => void): P
   return { kind: 'stream', type: gzipType, headers, start }
 }
 
-/** Runs one restore at a time, since two would interleave their writes. */
+async function originOf({ membership, settings, clock }: RouteDeps) {
+  const { raft } = await membership.stats()
+  return { datacenter: settings().datacenter, term: Number(raft?.term ?? 1), now: clock.now() }
+}
+
+/** What is known once a restore starts to change the state. */
+interface Started extends Pick<PendingRestore, 'replacesAcls' | 'interrupted'> {
+  readonly undo: Undo | undefined
+}
+
+/** Accepts one upload at a time, since each is held in memory. The catalog excludes the restores of other servers. */
 class Restores {
   readonly #deps: RouteDeps
   #isRunning = false
@@ -124,11 +152,7 @@ class Restores {
   }
 
   readonly restore = async (request: ApiRequest): Promise<ApiResponse> => {
-    if (this.#isRunning)
-      throw new MusterError('SNAPSHOT_BUSY', 'a snapshot is being restored already', {
-        status: 409,
-        hint: 'try again when it is done',
-      })
+    if (this.#isRunning) throw restoreBusyError()
     this.#isRunning = true
     try {
       return empty(200, warningHeader(notesForHeader(await this.#restore(request))))
@@ -137,37 +161,35 @@ class Restores {
     }
   }
 
-  /** Returns warnings for the operator. */
-  async #restore({ upload, reauthorize, query, cause }: ApiRequest): Promise<readonly string[]> {
-    const { agent, catalog, changeLog, clock, log, settings } = this.#deps
+  /** Returns notes for the operator. */
+  async #restore(request: ApiRequest): Promise<readonly string[]> {
+    const { agent, catalog, clock, log, settings } = this.#deps
+    const { query } = request
     const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
-    const saved = await readArchive(upload(), { limit: maxSnapshotBytes() })
+    const replacesAcls = query.flag('acl', 'Invalid value for acl: use true or false')
+    const savesCopy = !query.flag('no-copy', 'Invalid value for no-copy: use true or false')
+    const saved = await readArchive(request.upload(), { limit: maxSnapshotBytes() })
     // The upload may have taken minutes.
-    const { token } = await reauthorize()
+    const { token } = await request.reauthorize()
     const { entries, notes } =
       saved.writer === 'muster'
         ? { entries: saved.records, notes: [] }
         : await this.#entriesOf(saved.records, allowUnprotected)
     const { datacenter, acl } = settings()
-    const scope = {
-      datacenter,
-      isSecondary: isSecondary(settings()),
-      isFromConsul: saved.writer !== 'muster',
-      caller: token?.accessor,
-    }
+    const scope = { datacenter, isSecondary: isSecondary(settings()), caller: token?.accessor }
     const tokens = [...catalog.tokens.all()]
     const aclObjects = aclObjectsOf(catalog)
-    // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
-    changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
-    const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
-    const catalogNotes = await catalog
-      .restore(entries, savedAt, acl.enabled ? scope : undefined)
-      .catch((error: unknown) => {
-        changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
-        throw error
-      })
-    if (!scope.isSecondary)
-      await catalog.execute(acl.enabled ? initializeAcls({ now: clock.now() }) : completeBuiltinPolicies, cause)
+    const { started, catalogNotes } = await this.#replace(request, entries, savesCopy, {
+      id: saved.meta.ID.slice(0, 100),
+      savedAt: { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) },
+      acls: acl.enabled ? scope : undefined,
+      isFromConsul: saved.writer !== 'muster',
+      replacesAcls,
+      afterChanges: async () => {
+        const completeAcls = acl.enabled ? initializeAcls({ now: clock.now() }) : completeBuiltinPolicies
+        if (!scope.isSecondary) await catalog.execute(completeAcls, request.cause)
+      },
+    })
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
     agent.serversChanged()
     log.warn('the catalog was restored from a snapshot', {
@@ -178,12 +200,15 @@ class Restores {
     })
     for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
     for (const note of catalogNotes) log.warn('warning about the restore', { note })
+    const undoNotes = await this.#undoNotes(request, started)
+    if (!started.replacesAcls) return [...undoNotes, ...(tokens.length > 0 ? [aclsRetainedNote] : []), ...catalogNotes]
     const isUnenforced = !acl.enabled && [...catalog.tokens.all()].length > 0
     if (isUnenforced) log.warn(unenforcedNote)
     const savedId = clusterIdOf(entries)
     const hasOtherId = savedId !== undefined && savedId !== catalog.clusterId.get()
     if (hasOtherId) log.warn(otherClusterNote)
     return [
+      ...undoNotes,
       ...(isUnenforced ? [unenforcedNote] : this.#reportRevived()),
       ...(lost.length === 0 ? [] : [lostTokensNote(lost)]),
       ...this.#reportReverted(revertedPermissions(aclObjects, aclObjectsOf(catalog))),
@@ -191,6 +216,73 @@ class Restores {
       ...catalogNotes,
       ...notes,
     ]
+  }
+
+  /** Saves the state and replaces it, with entries in the change log. */
+  async #replace(
+    { cause }: ApiRequest,
+    entries: readonly SavedEntry[],
+    savesCopy: boolean,
+    options: RestoreOptions & { readonly id: string },
+  ): Promise<{ readonly started: Started; readonly catalogNotes: readonly string[] }> {
+    const { catalog, changeLog, settings } = this.#deps
+    const { dataDir, nodeName } = settings()
+    const { id } = options
+    const started = deferred<Started>()
+    const beforeChanges = async (pending: PendingRestore): Promise<Undo | undefined> => {
+      const { replacesAcls, interrupted } = pending
+      const undo = dataDir === '' ? undefined : await this.#saveState(pending, savesCopy)
+      if (dataDir !== '') await pruneReplacedStates(dataDir, id, interrupted?.file)
+      // A restore that is killed records no end.
+      changeLog?.record({ Kind: 'snapshot', Action: 'started', ID: id }, cause())
+      started.resolve({ replacesAcls, interrupted, undo })
+      return undo
+    }
+    try {
+      const catalogNotes = await catalog.restore(entries, { ...options, server: nodeName, beforeChanges })
+      changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: id }, cause())
+      if (dataDir !== '') await pruneReplacedStates(dataDir, id)
+      return { started: await started.promise, catalogNotes }
+    } catch (error) {
+      if (errorCode(error) === 'RESTORE_INCOMPLETE')
+        changeLog?.record({ Kind: 'snapshot', Action: 'failed', ID: id, Detail: 'it is restored in part' }, cause())
+      throw error
+    }
+  }
+
+  async #saveState(pending: PendingRestore, savesCopy: boolean): Promise<Undo | undefined> {
+    const { settings, localAddress, log, closing: signal } = this.#deps
+    const space = await spaceForRestore(settings(), pending.writtenBytes)
+    if (!savesCopy) return undefined
+    const file = await saveReplacedState(settings().dataDir, pending, {
+      origin: await originOf(this.#deps),
+      space,
+      signal,
+    })
+    log.info('saved the state that a restore replaces', { file })
+    // The machine may run several agents.
+    const address = localAddress()
+    const flags = [
+      ...(pending.replacesAcls ? ['-acl'] : []),
+      ...(address === undefined ? [] : [`-http-addr=${address}`]),
+    ]
+    return { file, command: ['muster', 'snapshot', 'restore', ...flags, file].map(shellWord).join(' ') }
+  }
+
+  async #undoNotes({ reauthorize }: ApiRequest, { undo, interrupted }: Started): Promise<readonly string[]> {
+    const { nodeName } = this.#deps.settings()
+    const notes: string[] = []
+    if (undo !== undefined) notes.push(`to go back to the previous state, run "${undo.command}" on ${nodeName}`)
+    if (interrupted?.command !== undefined && (interrupted.server !== nodeName || existsSync(interrupted.file ?? '')))
+      notes.push(
+        `to go back to the state before the interrupted restore, run "${interrupted.command}" on ${interrupted.server}`,
+      )
+    try {
+      await reauthorize()
+    } catch {
+      notes.push(lostCallerNote)
+    }
+    return notes
   }
 
   #reportReverted(names: readonly string[]): readonly string[] {
@@ -235,6 +327,12 @@ class Restores {
     return { entries, notes: restoreNotes(read) }
   }
 }
+
+const aclsRetainedNote =
+  'the ACL objects and join tokens stay as they are now, because this cluster has saved the snapshot; to restore them too, pass -acl (?acl in the API)'
+
+const lostCallerNote =
+  'your token can no longer restore a snapshot; use the management token in the servers\' files, or one from the restored snapshot, which "muster snapshot decode FILE" shows'
 
 const unenforcedNote = 'the snapshot has ACL tokens, but ACLs are disabled here: anyone can read and change its data'
 

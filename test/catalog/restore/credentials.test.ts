@@ -12,7 +12,14 @@ import {
   updatePolicy,
 } from '../../../src/acl/store/index.js'
 import { revivedTokenProblems } from '../../../src/app/problems/restore-problems.js'
-import { initializeClusterId, linksOf, managementPolicyId, type SavedEntry } from '../../../src/catalog/index.js'
+import {
+  extendHistory,
+  initializeClusterId,
+  kvPut,
+  linksOf,
+  managementPolicyId,
+  type SavedEntry,
+} from '../../../src/catalog/index.js'
 import type { AclScope } from '../../../src/catalog/saved-state.js'
 import { aclClaimKey, aclPolicyNameKey, aclRoleNameKey } from '../../../src/catalog/keys.js'
 import { hours } from '../../../src/lib/time/duration.js'
@@ -28,7 +35,7 @@ import {
 } from '../../acl/store/enrollments.js'
 import { addPolicy, addRole, addToken, byId, ids, now, policyData, run } from '../../acl/store/requests.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { openCatalog } from '../samples.js'
+import { kvData, openCatalog } from '../samples.js'
 
 const dc1 = { datacenter: 'dc1', isSecondary: false }
 const management = { policies: [byId(managementPolicyId)] }
@@ -61,7 +68,7 @@ async function openCluster(t: Test, initial = ids(), name = 's1') {
     },
     remove: ({ node, nodeId }: TestMachine) => run(catalog, revokeMachine({ node, ...dc1 }, nodeId, now)),
     restore: async (entries: readonly SavedEntry[], scope: AclScope = dc1) => {
-      const notes = await catalog.restore(entries, undefined, scope)
+      const notes = await catalog.restore(entries, { acls: scope, replacesAcls: true })
       const claims = [
         ...catalog.tokens.all().flatMap(({ accessor, secret }) => [accessor, secret].map(aclClaimKey)),
         ...catalog.policies.all().map(({ name }) => aclPolicyNameKey(name)),
@@ -299,4 +306,67 @@ void t.test('a rebuilt server retains the removal of a machine that enrolled whi
   await rebuilt.restore(await lost.save())
   await rebuilt.restore(beforeRemoval)
   t.notOk(hasTokens(rebuilt.catalog, old))
+})
+
+for (const acls of [dc1, undefined])
+  void t.test(
+    `the cluster's own snapshot leaves the ACLs as they are; they are enabled: ${acls !== undefined}`,
+    async t => {
+      const { catalog, save } = await openCluster(t)
+      const deleted = await addToken(catalog)
+      const narrowed = await addPolicy(catalog, 'narrowed', 'acl = "write"')
+      const revoked = await addJoinToken(catalog)
+      await run(catalog, kvPut(kvData('a', 'saved')))
+      const snapshot = await save()
+      await run(catalog, kvPut(kvData('a', 'later')))
+      await run(catalog, deleteToken(deleted.accessor, ''))
+      await run(catalog, updatePolicy(policyData({ id: narrowed, name: 'narrowed', rules: 'acl = "read"' })))
+      await run(catalog, revokeJoinToken(revoked.id))
+      await run(catalog, extendHistory('acl.declared', [1n]))
+      await addToken(catalog)
+      const withoutKeys = async () => (await save()).filter(({ key }) => !key.startsWith('kv/'))
+      const before = await withoutKeys()
+      await catalog.restore(snapshot, { acls })
+      t.strictSame(await withoutKeys(), before)
+      t.equal(catalog.kv.get('a')?.value.toString(), 'saved')
+    },
+  )
+
+void t.test('each snapshot replaces the ACLs of a rebuilt server that awaits nodes', async t => {
+  const lost = await openCluster(t)
+  const rebuilt = await openCluster(t)
+  await addMember(lost.catalog, newMachine('awaited'))
+  await rebuilt.catalog.restore(await lost.save(), { acls: dc1 })
+  const newer = await addToken(lost.catalog)
+  await rebuilt.catalog.restore(await lost.save(), { acls: dc1 })
+  t.strictSame(rebuilt.valid(lost.initial, newer), [true, true])
+})
+
+void t.test("the repetition of another cluster's snapshot is not taken for the cluster's own", async t => {
+  const lost = await openCluster(t)
+  const rebuilt = await openCluster(t)
+  const unwritten = await addToken(lost.catalog)
+  const snapshot = await lost.save()
+  const options = { id: '1-2-3', acls: dc1 }
+  const afterChanges = async () => {
+    await run(rebuilt.catalog, deleteToken(unwritten.accessor, ''))
+    throw new Error('killed')
+  }
+  await t.rejects(rebuilt.catalog.restore(snapshot, { ...options, afterChanges }), { code: 'RESTORE_INCOMPLETE' })
+  t.equal(rebuilt.catalog.clusterId.get(), lost.catalog.clusterId.get())
+  await rebuilt.catalog.restore(snapshot, options)
+  t.strictSame([rebuilt.valid(unwritten), rebuilt.warnings()], [[true], []])
+})
+
+void t.test('the repetition of a restore with the ACLs replaces them without the option', async t => {
+  const { catalog, save, valid } = await openCluster(t)
+  const token = await addToken(catalog)
+  const snapshot = await save()
+  const afterChanges = () => Promise.reject(new Error('killed'))
+  await t.rejects(catalog.restore(snapshot, { acls: dc1, replacesAcls: true, afterChanges }))
+  for (const isValid of [true, false]) {
+    await run(catalog, deleteToken(token.accessor, ''))
+    await catalog.restore(snapshot, { acls: dc1 })
+    t.strictSame(valid(token), [isValid])
+  }
 })

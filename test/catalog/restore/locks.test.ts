@@ -62,7 +62,7 @@ async function restored(t: Test, before: Commands, after: Commands, during: Comm
     await catalog.barrier()
     return ok
   }
-  await restoreSnapshot({ catalog, store, commit }, { entries, savedAt: undefined, acls: undefined }, 0)
+  await restoreSnapshot({ catalog, store, quota: undefined, clock, commit }, entries, {})
   return { catalog, clock }
 }
 

@@ -31,7 +31,7 @@ async function clusterWith(t: Test, id: string, members: readonly AgentInfo[]): 
 
 async function restore(target: Catalog, source: Catalog | Awaited<ReturnType<Catalog['save']>>): Promise<void> {
   const { entries, revision } = 'save' in source ? await source.save() : source
-  await target.restore(entries, { revision, time: NaN })
+  await target.restore(entries, { savedAt: { revision, time: NaN } })
 }
 
 const awaited = (catalog: Catalog) => awaitedNodesOf(catalog).map(({ node }) => node)
@@ -140,13 +140,13 @@ void t.test('indexes continue far above those of a snapshot from another store, 
 
   await lost.execute(kvPut(kvData('a', 'later')))
   await restore(lost, snapshot)
-  t.equal(lost.revision, snapshot.revision + 2)
+  t.equal(lost.revision, snapshot.revision + 6, 'two keys, and the start and end of the lock and the record')
 
   const minuteLater = await clusterWith(t, 'c', [])
-  await minuteLater.restore(snapshot.entries, { revision: snapshot.revision, time: Date.now() - 60_000 })
+  await minuteLater.restore(snapshot.entries, { savedAt: { revision: snapshot.revision, time: Date.now() - 60_000 } })
   t.ok(minuteLater.revision > rebuilt.revision + 5000, 'a later restore of the same snapshot is above the first')
 
   const damaged = await clusterWith(t, 'b', [])
-  await damaged.restore(snapshot.entries, { revision: 2 ** 60, time: NaN })
+  await damaged.restore(snapshot.entries, { savedAt: { revision: 2 ** 60, time: NaN } })
   t.ok(damaged.revision < 10, 'an index that no store can reach is ignored')
 })

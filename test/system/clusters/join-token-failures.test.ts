@@ -112,12 +112,15 @@ void t.test('a restore retains machines and removals, and names the join token t
   const tokens = await tokensOf(server, 'manual')
   const [{ ID }] = await read<[{ ID: string }]>(server, '/v1/acl/join-tokens')
   t.match(await asOperator(server, 'join-token revoke', ID), { code: 0 })
-  t.match(await asOperator(manual, 'snapshot restore', snapshot), { code: 0, err: `join token valid again: ${ID}` })
+  t.match(await asOperator(manual, 'snapshot restore', '-acl', snapshot), {
+    code: 0,
+    err: `join token valid again: ${ID}`,
+  })
   t.strictSame(await tokensOf(server, 'manual'), tokens)
   t.match(JSON.stringify(await read(server, '/v1/agent/problems')), new RegExp(`acl-tokens-revived.*${ID}`))
 
   t.match(await asOperator(server, 'remove', 'automatic'), { code: 0 })
-  t.match(await asOperator(server, 'snapshot restore', snapshot), { code: 0 })
+  t.match(await asOperator(server, 'snapshot restore', '-acl', snapshot), { code: 0 })
   await waitForReason(automatic, /was removed from the cluster, and the join token \w+ was created before/)
   t.strictSame(await instances(server), ['manual'])
   giveToken(automatic, await createJoinToken(server))

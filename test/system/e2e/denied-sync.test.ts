@@ -45,7 +45,9 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   const { AccessorID: revoked } = JSON.parse(await api('/v1/acl/token/self', monitor)) as { AccessorID: string }
   await run('acl', 'token', 'delete', `-id=${revoked}`)
   await run('acl', 'policy', 'update', '-name=monitor', '-rules=operator = "read"')
-  t.match(await run('snapshot', 'restore', snapshot), {
+  t.match(await run('snapshot', 'restore', snapshot), { code: 0, err: 'join tokens stay as they are now' })
+  t.equal(await api('/v1/acl/token/self', monitor), 'ACL not found')
+  t.match(await run('snapshot', 'restore', '-acl', snapshot), {
     code: 0,
     err: new RegExp(`valid again: ${revoked}.*\\n.*newer.*\\n.*undone changes to policy monitor;`),
   })

@@ -16,7 +16,7 @@ t.test('a server without a role saves a snapshot once a file names a directory, 
   t.strictSame(others, [])
   await agent.api('/v1/kv/color', { method: 'DELETE' })
   const restored = await agent.api('/v1/snapshot', { method: 'PUT', body: fs.readFileSync(path.join(directory, name)) })
-  t.strictSame([restored.status, restored.headers.get('x-muster-warning')], [200, null])
+  t.match([restored.status, restored.headers.get('x-muster-warning')], [200, /^to go back to the previous state[^|]*$/])
   t.equal(await (await agent.api('/v1/kv/color?raw')).text(), 'blue')
 
   writeConf(path.join(agent.conf, 'snapshots.json'), { snapshots: { directory: path.join(directory, name) } })
