@@ -33,7 +33,7 @@ export const interruptedRestoreProblems =
   () => {
     const record = interruptedRestore(catalog, { name: nodeName, isRestoring: catalog.isRestoring })
     if (record === undefined) return []
-    const cause = `a restore on ${record.server} was interrupted, so the state is a mix of the snapshot and the previous state`
+    const cause = `a restore on ${record.server} was interrupted, so the state is a mix of the snapshot and the previous state, and scheduled snapshots are paused`
     return [{ code: 'restore-incomplete', subject: datacenter, cause, remedy: remedyOfIncomplete(record) }]
   }
 

@@ -38,6 +38,7 @@ export function openSnapshots(
         const archive = catalogArchive(saved, { datacenter, term, now: clock.now() })
         return { archive, clusterId: clusterIdOf(saved.entries) }
       },
+      isRestoreIncomplete: () => catalog.incompleteRestores.all().length > 0,
       spaceIn: async directory => spaceForSnapshot(await fs.statfs(directory), storeDirectories),
       clock,
       log: log.child('snapshot'),

@@ -24,6 +24,8 @@ export interface SnapshotScheduleDeps {
   readonly clusterId: () => string
   /** Returns the archive of the current catalog, and the cluster ID in it. */
   readonly save: () => Promise<{ readonly archive: AsyncIterable<Buffer>; readonly clusterId: string | undefined }>
+  /** Whether a restore has replaced only a part of the state. Its snapshot would pass for the latest backup. */
+  readonly isRestoreIncomplete: () => boolean
   readonly spaceIn: (directory: string) => Promise<DiskSpace>
   readonly clock: Clock
   readonly log: Logger
@@ -84,7 +86,7 @@ export class SnapshotSchedule {
       return [{ code: 'snapshot-failed', subject, cause: errorMessage(error), remedy: remedyFor(error) }]
     }
     const lateMs = this.#deps.clock.monotonic() - this.#dueAt(progress)
-    if (lateMs < overdueMs) return []
+    if (lateMs < overdueMs || this.#deps.isRestoreIncomplete()) return []
     const cause = `the snapshot that was due ${Math.floor(lateMs / 60_000)} minutes ago is not complete`
     return [{ code: 'snapshot-overdue', subject, cause, remedy: 'check that the disk of this directory responds' }]
   }
@@ -111,6 +113,7 @@ export class SnapshotSchedule {
         needsRotation: false,
       }
     const progress = this.#progress
+    if (this.#deps.isRestoreIncomplete()) return
     if (clock.monotonic() < (progress.failure?.retryAt ?? this.#dueAt(progress))) return
     try {
       await this.#attempt(progress)

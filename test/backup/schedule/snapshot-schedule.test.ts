@@ -33,6 +33,7 @@ function openServer(t: Test, directory = path.join(temporaryDirectory(t), 'new',
         clusterId: () => state.clusterId,
         save: () => (state.error === undefined ? Promise.resolve(saved(state.clusterId)) : Promise.reject(state.error)),
         spaceIn: () => Promise.resolve({ free: archive.length + 10, reserved: 10 }),
+        isRestoreIncomplete: () => false,
         clock,
         log,
         ...changes,
@@ -241,4 +242,15 @@ t.test('a schedule that is enabled together with ACLs starts only after the rest
   t.strictSame(await server.pollAfter(0), [])
   server.restart()
   t.strictSame(await server.pollAfter(0), [1])
+})
+
+t.test('no snapshot is saved while a restore is incomplete', async t => {
+  const server = openServer(t)
+  await server.pollAfter(0)
+  let isIncomplete = true
+  server.restart({ isRestoreIncomplete: () => isIncomplete })
+  t.strictSame(await server.pollAfter(2 * hour), [1])
+  t.strictSame([await server.pollAfter(2 * hour), server.problems()], [[1], []])
+  isIncomplete = false
+  t.strictSame(await server.pollAfter(0), [1, 2])
 })
