@@ -10,7 +10,7 @@ export const quickSteps = `
   deploy m4 edit; delete-service m4 web
   add-datacenter; maint-remote enable; remove-datacenter
   revoke-join-token; rotate-management-token; enroll m6 web-2 limited; remove m5; put-key m6 pool
-  start-lock m4 m6; restore &; discard m5; stop-lock m4 &; stop-lock m6
+  start-lock m4 m6; restore-acl &; discard m5; stop-lock m4 &; stop-lock m6
   remove m1; add-server m7 server1 files-first; discard m1`
 
 const machineSteps = `
@@ -25,7 +25,7 @@ const machineSteps = `
 
 const serverSteps = `
   fill-quota m4 enable; fill-quota m4 disable; full-disk m2; read-only-disk m3
-  lose-store m1 power-cut; leave-all m3 starts-last
+  put-key m4 pool; kill-restore m2 undo; restore; lose-store m1 power-cut; leave-all m3 starts-last
   remove m2; rejoin m2; transfer-leader; restore-first-snapshot; add-datacenter; restart-remote r1; snapshot
   start-lock m4 m5; lose-all-servers same-address; stop-lock m4 &; stop-lock m5; lose-majority m2 return
   remove-datacenter; rotate-key; restart-all servers power-cut; reinstall m2 Server2; rename-server m1 server4
