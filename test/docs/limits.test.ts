@@ -13,6 +13,11 @@ const sources: Readonly<Record<string, string>> = {
   'URL and headers of a forwarded request': 'cluster/rpc/protocol maxHeaderBytes',
   'Part of a snapshot that must arrive within each `http_config.read_timeout`': 'http/server/timeouts minUploadBytes',
   'Path of a Unix socket': 'config/resolve/listeners maxSocketPathBytes',
+  'Spare connections of one address, as a multiple of that limit': 'http/server/client-connections spareFactor',
+  'Data from a spare connection, while its address has more spare connections than that limit':
+    'http/server/client-connections maxSpareBytes',
+  "Percentage of the agent's file descriptors that connections may use before waiting requests are rejected (Linux)":
+    'http/server/client-connections maxWaitingPercent',
   'Pipelined requests on a connection': 'http/server/pipeline-queue maxInFlight',
   'Request body, unless listed below': 'http/route defaultBodyLimit',
   'Body of a session': 'http/routes/session creationLimit',

@@ -5,7 +5,6 @@ import { connect, type PeerCertificate } from 'node:tls'
 import t from 'tap'
 import { seconds } from '../../src/lib/time/duration.js'
 import { testCa, writePem } from '../support/test-ca.js'
-import { FakeClock } from '../support/fake-clock.js'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { leader, serveSecurely } from './support/serve-securely.js'
@@ -115,14 +114,16 @@ void t.test('a connection with a stalled TLS handshake is closed', async t => {
   t.equal(metrics.values.get('http.failed_handshakes'), 1)
 })
 
-void t.test('the per-client connection limit includes connections in their TLS handshake', async t => {
-  const { secure, server, curl } = await serveSecurely(t, {}, { httpMaxConnsPerClient: 2 }, { clock: new FakeClock() })
-  const silent = [1, 2].map(() => net.connect(secure, '127.0.0.1'))
+void t.test('connections in their TLS handshake are limited, and leave room for requests', async t => {
+  const { secure, server, curl } = await serveSecurely(
+    t,
+    {},
+    { httpMaxConnsPerClient: 1, httpsHandshakeTimeout: seconds(600) },
+  )
+  const silent = Array.from({ length: 51 }, () => net.connect(secure, '127.0.0.1'))
   const ends = silent.map(socket => new Promise(resolve => socket.once('close', resolve)))
-  await Promise.all(silent.map(socket => new Promise(resolve => socket.once('connect', resolve))))
-  t.not((await curl()).code, 0)
-  silent[0]?.destroy()
-  await until('a new connection is accepted', async () => (await curl()).code === 0)
+  await ends[0]
+  t.equal((await curl()).code, 0)
   await server.close()
   await Promise.all(ends)
   t.pass('shutdown does not wait for pending handshakes')

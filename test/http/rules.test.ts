@@ -2,8 +2,6 @@ import http from 'node:http'
 import net from 'node:net'
 import t from 'tap'
 import { milliseconds } from '../../src/lib/time/duration.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { until } from '../support/until.js'
 import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
@@ -302,34 +300,14 @@ void t.test('request bodies that are oversized, malformed or have unknown JSON f
   t.equal(endless, 413, 'an endless chunked body is rejected at the limit')
 })
 
-void t.test('connections over the per-client limit get 429, and invalid HTTP is rejected', async t => {
-  const { port, metrics, logs } = await serve(
-    t,
-    { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } },
-    { clock: new FakeClock() },
-  )
+void t.test('invalid HTTP is rejected', async t => {
+  const { port } = await serve(t)
   const open = (): Promise<net.Socket> =>
     new Promise(resolve => {
       const socket = net.connect(port, '127.0.0.1', () => {
         resolve(socket)
       })
     })
-  const sockets = [await open(), await open(), await open()]
-  const fourth = await open()
-  let response = ''
-  fourth.on('data', chunk => {
-    response += chunk.toString()
-  })
-  fourth.write('GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n')
-  await new Promise(resolve => fourth.once('close', resolve))
-  t.match(response, /^HTTP\/1\.1 429 Too Many Requests\r\n/)
-  t.match(response, /Retry-After: 1/)
-  t.notMatch(response, /8300/, 'the request is not served')
-  t.equal(metrics.values.get('http.refused_connections'), 1)
-  t.match(JSON.stringify(logs.root.lines), /warn.*limits\.http_max_conns_per_client/i)
-  for (const socket of sockets) socket.destroy()
-  await until('a connection succeeds', async () => (await sendRequest(port, '/v1/status/leader')).status === 200)
-
   const odd: readonly [string, RegExp][] = [
     ['nonsense\r\n\r\n', /^HTTP\/1\.1 400 /],
     [`GET / HTTP/1.1\r\nHost: x\r\nX: ${'y'.repeat(70_000)}\r\n\r\n`, /^HTTP\/1\.1 431 /],

@@ -190,6 +190,8 @@ export const keyNotes = {
   'tls': `\`verify_*\` of \`defaults\` and \`internal_rpc\`: ${withKey}`,
   'retry_join':
     '[cloud auto-join](../cloud-auto-join.md) has the providers `aws` (EC2), `gce`, `k8s` and `srv`. Other providers, unknown keys, `credentials_file` and `kubeconfig` are rejected; use `exec=` instead',
+  'limits.http_max_conns_per_client':
+    'applies [separately](limits.md#connections) to waiting requests, reads and writes; an idle connection gives up its room',
   'limits.request_limits':
     'counts HTTP requests instead of RPCs, and treats every method but GET as a write; allows bursts of one second; always rejects with 429, never with 503; `/v1/status`, `/v1/operator` and the calls between agents are exempt',
   'retry_join_wan': 'same as `retry_join`',

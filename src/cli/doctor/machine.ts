@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
+import { openFileLimit } from '../../lib/process/open-file-limit.js'
 import { runProcess } from '../../lib/process/process.js'
-import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { platform, supports } from '../../lib/platform/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
@@ -65,8 +65,8 @@ const nearestFolder = (folder: string): string =>
 /** Checks the open file limit of agents on this machine. Reports nothing if none is running. */
 export function examineFileLimits(): readonly DoctorResult[] {
   const agents = agentProcesses().flatMap(pid => {
-    const limit = Number(/^Max open files +(\d+)/m.exec(tryReadFile(`/proc/${pid}/limits`) ?? '')?.[1])
-    return Number.isNaN(limit) ? [] : [{ pid, limit, open: openFiles(pid) }]
+    const limit = openFileLimit(pid)
+    return limit === undefined ? [] : [{ pid, limit, open: openFiles(pid) }]
   })
   if (agents.length === 0) return []
   const low = agents.filter(({ limit, open }) => limit < minFileLimit || open > limit * 0.8)

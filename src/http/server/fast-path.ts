@@ -1,6 +1,5 @@
 import { ServerResponse } from 'node:http'
 import { localCredentialHeader } from '../../model/acl/local-credential.js'
-import type { Socket } from 'node:net'
 import type { RpcPort } from '../../cluster/rpc/index.js'
 import type { HeaderList } from '../header-list.js'
 import type { FloodGuard } from '../limits/flood-guard.js'
@@ -10,6 +9,7 @@ import { isAcceptedOn } from '../route.js'
 import { writeComplete, type CompleteResponse } from './send.js'
 import { hintsAtBrowser } from '../middleware/browsers.js'
 import { tenancyHeaders } from '../middleware/tenancy.js'
+import type { ClientConnections } from './client-connections.js'
 import { PipelineQueue } from './pipeline-queue.js'
 import type { UnreadResponses } from '../response/unread-responses.js'
 import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
@@ -23,7 +23,7 @@ interface FastPathDeps {
   readonly fastPath: () => boolean
   /** `port` is the cluster port where a forwarded request arrived. */
   readonly slowPath: (request: ServedRequest, response: ServedResponse, port: RpcPort | undefined) => void
-  readonly wasRejected: (socket: Socket) => boolean
+  readonly connections: Pick<ClientConnections, 'admit'>
   /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
   readonly unread: UnreadResponses
@@ -55,8 +55,8 @@ export class FastPath {
 
   #enqueue(request: ServedRequest, response: ServedResponse, port: RpcPort | undefined): void {
     this.requestCount++
-    if (this.#deps.wasRejected(request.socket)) return
     const start = (): void => {
+      if (!this.#deps.connections.admit(request, response)) return
       this.#deps.floods.admit(request, response, () => {
         if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
         else this.#deps.slowPath(request, response, port)

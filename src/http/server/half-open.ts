@@ -1,5 +1,6 @@
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
+import { isWaitingRequest } from '../limits/waiting-requests.js'
 import { currentResponse } from './pipeline-queue.js'
 
 /** How long a half-closed connection stays open for its response, in milliseconds. */
@@ -16,14 +17,15 @@ export function allowHalfOpenClients(server: Server): void {
 }
 
 /**
- * Closes a connection shortly after the client half-closes it. Blocking queries are closed right away: their clients
+ * Closes a connection shortly after the client half-closes it. Waiting requests are closed right away: their clients
  * have almost always gone, and the connection counts against their limit until it closes.
  */
 function closeAfterHalfClose(socket: Socket): void {
   socket.once('end', () => {
     const response = currentResponse(socket)
     if (response === undefined) return
-    if (response.headersSent || /[?&]index=/.test(response.req.url ?? '')) {
+    const { method = '', url = '' } = response.req
+    if (response.headersSent || isWaitingRequest(method, url)) {
       socket.destroySoon()
       return
     }

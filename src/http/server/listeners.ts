@@ -9,6 +9,7 @@ import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import type { Settings } from '../../config/index.js'
 import { TlsAcceptor, type CertificateReloader } from '../../lib/tls/index.js'
+import type { ClientConnections } from './client-connections.js'
 import { currentResponse } from './pipeline-queue.js'
 import { allowHalfOpenClients } from './half-open.js'
 import {
@@ -42,12 +43,7 @@ export function localApiAddress(addresses: readonly BoundAddress[]): string | un
 
 export interface ListenerHandlers {
   readonly request: RequestListener
-  /** Registers a new connection. Returns false if its client has too many. */
-  readonly admit: (socket: Socket) => boolean
-  /** Responds to a plaintext connection that was not admitted. */
-  readonly reject: (socket: Socket) => void
-  /** Called with the TLS socket of an admitted connection. */
-  readonly secured: (socket: Socket) => void
+  readonly connections: Pick<ClientConnections, 'add' | 'secured'>
   readonly handshakeFailed: (reason: string, client: string) => void
   /** Called with an exception that a listener threw. */
   readonly failed: (error: string) => void
@@ -62,6 +58,12 @@ export interface HttpListener {
 
 type Scheme = 'http' | 'https'
 
+/**
+ * The length of the accept queue, which the kernel lowers to its own maximum. A program that starts its watches can
+ * overflow the default of 511, and other programs then wait for seconds until TCP repeats their attempt to connect.
+ */
+const backlog = 65_535
+
 /** Starts listening on one address. Rejects with MusterError HTTP_LISTEN, which has the address and the cause. */
 export type OpenListener = (scheme: Scheme, address: string) => Promise<HttpListener>
 
@@ -72,7 +74,9 @@ export const listenerOpener =
     const server = createApiServer(settings, handlers.request)
     containExceptions(server, handlers.failed)
     const acceptor = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
-    if (acceptor === undefined) server.on('connection', admitPlaintext(handlers))
+    server.prependListener('connection', (socket: Socket) => {
+      handlers.connections.add(socket, acceptor === undefined)
+    })
     return { server, acceptor, address: await listen(server, scheme, address, settings) }
   }
 
@@ -112,17 +116,11 @@ function createApiServer({ http: config }: Settings, handler: RequestListener): 
   return server
 }
 
-const admitPlaintext =
-  ({ admit, reject }: ListenerHandlers) =>
-  (socket: Socket): void => {
-    if (!admit(socket)) reject(socket)
-  }
-
 /** Requires a TLS handshake before a connection reaches the server. */
 function attachTlsAcceptor(
   server: Server,
   settings: Settings,
-  { admit, secured, handshakeFailed, failed }: ListenerHandlers,
+  { connections, handshakeFailed, failed }: ListenerHandlers,
   certificates: CertificateReloader,
 ): TlsAcceptor {
   // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
@@ -132,7 +130,7 @@ function attachTlsAcceptor(
     certificates,
     handshakeMs: settings.limits.httpsHandshakeTimeout,
     onConnection: socket => {
-      secured(socket)
+      connections.secured(socket)
       for (const listener of serve) listener.call(server, socket)
     },
     onPlaintext: rejectPlaintext,
@@ -140,8 +138,7 @@ function attachTlsAcceptor(
     onException: failed,
   })
   server.on('connection', (socket: Socket) => {
-    if (admit(socket)) acceptor.accept(socket)
-    else socket.destroy()
+    acceptor.accept(socket)
   })
   return acceptor
 }
@@ -151,7 +148,7 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
   const path = address.startsWith('unix://') ? address.slice('unix://'.length) : undefined
   if (path !== undefined) await clearSocketFile(path)
   try {
-    await (path === undefined ? listenTcp(server, address, port) : once(server.listen(path), 'listening'))
+    await (path === undefined ? listenTcp(server, address, port, backlog) : once(server.listen(path), 'listening'))
   } catch (error) {
     const location = path === undefined ? hostPort(address, port) : address
     const message = `cannot listen for ${scheme.toUpperCase()} on ${location}: ${errorMessage(error)}`

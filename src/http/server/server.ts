@@ -7,7 +7,7 @@ import type { Caller } from '../../model/acl/access.js'
 import { clientCertificateError } from '../../lib/net/certificates/certificate-errors.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { CertificateReloader } from '../../lib/tls/index.js'
-import { DeduplicatingLog, type Distribution } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog, type Distribution, type Logger } from '../../lib/telemetry/index.js'
 import { ClientConnections } from './client-connections.js'
 import { Callers } from '../access/caller.js'
 import { Revocations } from '../access/revocations.js'
@@ -26,7 +26,7 @@ import {
 import { ViewReads } from './view-reads.js'
 import { ReadinessGate } from '../middleware/readiness.js'
 import type { Problem } from '../../lib/problem.js'
-import { peerAddress } from '../../lib/net/listen.js'
+import { openFileLimit } from '../../lib/process/open-file-limit.js'
 import { callerProblems } from '../limits/caller-problems.js'
 import { FloodGuard } from '../limits/flood-guard.js'
 import { RequestLimiter } from '../limits/request-limits.js'
@@ -77,9 +77,9 @@ class AgentHttpServer implements HttpServer {
   constructor(options: HttpServerOptions) {
     const { settings, agent, catalog, membership, logs, metrics, clock } = options
     this.#options = options
-    this.#connections = new ClientConnections(() => this.#prepared.settings.limits.httpMaxConnsPerClient, clock)
     this.#callers = new Callers(options.access)
     const log = logs.root.child('http')
+    this.#connections = this.#clientConnections(log)
     const lastContact = (): number => Math.round(options.lastContact?.() ?? 0)
     const knownLeader = (): boolean => membership.leader() !== '' && lastContact() === 0
     const access = this.#access(options)
@@ -154,12 +154,21 @@ class AgentHttpServer implements HttpServer {
     this.#listeners = [...this.#listeners, listener]
   }
 
+  #clientConnections(log: Logger): ClientConnections {
+    const { metrics, clock, maxOpenFiles = openFileLimit() ?? Infinity } = this.#options
+    const rejected = metrics.counter('http.refused_connections', 'Connections rejected by the per-client limit')
+    const rejectionLog = new DeduplicatingLog(log, clock)
+    const limit = (): number => this.#prepared.settings.limits.httpMaxConnsPerClient
+    const onRejected = (client: string, hint: string): void => {
+      rejected.add()
+      const fields = { client, limit: limit(), hint }
+      rejectionLog.log('warn', 'connection rejected: the client has too many open connections', client, fields)
+    }
+    return new ClientConnections({ limit, maxOpenFiles, clock, onRejected })
+  }
+
   #listenerOpener(): OpenListener {
     const { metrics, log } = this.#deps
-    const rejectedConnections = metrics.counter(
-      'http.refused_connections',
-      'Connections rejected by the per-client limit',
-    )
     const failed = metrics.counter('http.failed_handshakes', 'HTTPS connections that failed before the first request')
     const rejectionLog = new DeduplicatingLog(log, this.#options.clock)
     const handle = withSettledReads(this.#fastPath.handle, this.#deps)
@@ -169,23 +178,7 @@ class AgentHttpServer implements HttpServer {
         handle(request, response)
         this.#connections.track(socket, response)
       },
-      secured: socket => {
-        this.#connections.attach(socket)
-      },
-      admit: socket => {
-        if (this.#connections.admit(socket)) return true
-        rejectedConnections.add()
-        const client = peerAddress(socket) ?? ''
-        rejectionLog.log('warn', 'connection rejected: the client has too many open connections', client, {
-          client,
-          limit: this.#prepared.settings.limits.httpMaxConnsPerClient,
-          hint: 'raise limits.http_max_conns_per_client',
-        })
-        return false
-      },
-      reject: socket => {
-        this.#connections.reject(socket)
-      },
+      connections: this.#connections,
       failed: error => {
         rejectionLog.log('error', 'failed to serve an HTTP connection', error, { error })
       },
@@ -236,6 +229,7 @@ class AgentHttpServer implements HttpServer {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
     this.#deps.events.close()
+    this.#connections.flushRejections()
     for (const { acceptor } of this.#listeners) acceptor?.close()
     const drainTimer = this.#options.clock.after(drainTime, () => {
       this.dropConnections()
@@ -291,7 +285,7 @@ class AgentHttpServer implements HttpServer {
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
       },
-      wasRejected: socket => this.#connections.wasRejected(socket),
+      connections: this.#connections,
       commonHeaders: () => this.#prepared.common.length,
       unread: this.#deps.unread,
     })

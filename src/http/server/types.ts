@@ -74,6 +74,8 @@ export interface HttpServerOptions {
   readonly webUi?: WebUi | undefined
   /** Overrides what a request that stops the agent waits for before it responds. */
   readonly portsClosed?: RouteDeps['portsClosed']
+  /** Overrides the number of files that the process may open. */
+  readonly maxOpenFiles?: number | undefined
   /** Overrides the limit on forwarded blocking queries. */
   readonly maxWatches?: number | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */

@@ -19,8 +19,8 @@ export async function withIpv4Fallback<T>(address: string, bind: (address: strin
 }
 
 /** Starts a server on an IP address. Rejects with the system error. */
-export async function listenTcp(server: Server, address: string, port: number): Promise<void> {
-  await withIpv4Fallback(address, host => once(server.listen({ host, port }), 'listening'))
+export async function listenTcp(server: Server, address: string, port: number, backlog?: number): Promise<void> {
+  await withIpv4Fallback(address, host => once(server.listen({ host, port, backlog }), 'listening'))
 }
 
 const mappedPrefix = '::ffff:'

@@ -26,17 +26,21 @@ for (const scheme of ['HTTP', 'HTTPS'])
     const sending = await open()
     const reused = await open()
     const oldest = await open()
-    t.notOk((await open()).isServed, 'none has been idle for a second')
     watching.write(get('/v1/kv/a?index=1'))
     await until('the query waits', () => metrics.values.get('http.blocked_queries') === 1)
+    const newest = await open()
     clock.stall(2000)
     sending.write('GET /v1/')
-    reused.write(get(leader))
-    await once(reused, 'data')
+    for (const socket of [reused, newest]) {
+      socket.write(get(leader))
+      await once(socket, 'data')
+      clock.stall(10)
+    }
     clock.stall(2000)
-    for (const replaced of [oldest, reused]) {
+    for (const replaced of [oldest, reused, newest]) {
       t.ok((await open()).isServed)
       await until('the idle connection is closed', () => replaced.closed)
     }
-    t.strictSame([(await open()).isServed, watching.closed, sending.closed], [false, false, false])
+    t.ok((await open()).isServed, 'a connection that was just used gives up its room, and stays open')
+    t.strictSame([metrics.now('http.connections'), watching.closed, sending.closed], [6, false, false])
   })

@@ -49,6 +49,7 @@ export async function serve(
       | 'keyrings'
       | 'unreadLimits'
       | 'maxWatches'
+      | 'maxOpenFiles'
       | 'problems'
       | 'declarations'
       | 'externalChecks'
@@ -95,6 +96,7 @@ export async function serve(
     datacenters: options.datacenters,
     keyrings: options.keyrings,
     maxWatches: options.maxWatches,
+    maxOpenFiles: options.maxOpenFiles,
     unreadLimits: options.unreadLimits,
     problems: options.problems,
     declarations: options.declarations,
