@@ -34,6 +34,7 @@ import type { Revocations } from './access/revocations.js'
 import type { Forwarding } from './middleware/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { HttpReads } from './reads/reads.js'
+import type { QueueMemory } from './response/work-queue.js'
 import type { UnreadResponses } from './response/unread-responses.js'
 import type { FragmentsFor } from './reads/fragments-for.js'
 import type { ChangeReader } from '../changes/index.js'
@@ -156,6 +157,7 @@ export interface RouteDeps {
   readonly random: () => number
   readonly reads: HttpReads
   readonly filterWork: FilterWork
+  readonly queueMemory: QueueMemory
   readonly fragmentsFor: FragmentsFor
   /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
   readonly lastContact: () => number

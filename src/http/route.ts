@@ -49,6 +49,8 @@ export interface ApiRequest {
   readonly viewIsNew?: boolean
   /** Aborted when the client disconnects or the server closes. Created lazily, so call it only in order to wait. */
   readonly abortSignal: () => AbortSignalLike
+  /** False once the client has disconnected. It stays true when the server closes, so that responses are completed. */
+  readonly isClientWaiting: () => boolean
 }
 
 /**

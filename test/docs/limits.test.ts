@@ -41,6 +41,8 @@ const sources: Readonly<Record<string, string>> = {
   'Outdated agents that are listed as separate problems': 'app/problems/outdated-problems maxNamed',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
+  'Estimated memory of large responses that wait to be built; one address gets at most half':
+    'http/response/work-queue maxQueuedBytes',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',
   'Time for which a client may stop reading a large response':
     'http/response/unread-responses defaultUnreadLimits.timeoutMs',

@@ -3,6 +3,8 @@ import { kvPut, register } from '../../src/catalog/index.js'
 import { BodySerializer, jsonList } from '../../src/http/response/body-serializer.js'
 import { layoutJson } from '../../src/http/response/json-layout.js'
 import { StreamMemory } from '../../src/http/response/stream-memory.js'
+import { QueueMemory } from '../../src/http/response/work-queue.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import fc from '../support/fast-check.js'
 import { until } from '../support/until.js'
 import { openStream } from './support/open-stream.js'
@@ -12,6 +14,7 @@ import { settingsWith } from './support/settings.js'
 
 const { limits } = settingsWith()
 const mebibyte = 1024 * 1024
+const requester = { client: undefined, isClientWaiting: () => true }
 
 async function fill({ catalog }: Served, keys: number, bytes: number): Promise<void> {
   for (let i = 0; i < keys; i++) await catalog.execute(kvPut({ key: `a/${i}`, value: Buffer.alloc(bytes), flags: 0n }))
@@ -77,16 +80,16 @@ void t.test('a response over http_max_response_bytes gets 413, even if only ?pre
 })
 
 void t.test('large JSON lists are serialized one at a time, and only up to the response size limit', async t => {
-  const serializer = new BodySerializer()
+  const serializer = new BodySerializer(new QueueMemory(systemClock))
   let serialized = ''
   const item = `"${'x'.repeat(mebibyte)}"`
   const list = (name: string) => jsonList(times(1000, {}), () => ((serialized += name), item))
   const format = { pretty: false, maxBytes: 10 * mebibyte }
-  const both = [serializer.serialize(list('a'), format), serializer.serialize(list('b'), format)]
-  t.match(serializer.serialize(jsonList([1], String), format), { status: 200 }, 'a small body does not wait')
+  const both = [serializer.serialize(list('a'), format, requester), serializer.serialize(list('b'), format, requester)]
+  t.match(serializer.serialize(jsonList([1], String), format, requester), { status: 200 }, 'a small body does not wait')
   for (const built of both) t.equal((await built).status, 413)
-  // Before each wait, the second list is serialized far enough to find that it is large.
-  t.match(serialized, /^a+ba*b{10,11}$/)
+  // Before it waits, the second list is serialized far enough to find that it is large.
+  t.match(serialized, /^a+ba*b{10}$/)
   t.equal(serialized.replaceAll('b', '').length, 10)
 })
 
@@ -97,7 +100,11 @@ void t.test('the event loop runs while a large body is built, also with ?pretty'
     [jsonList(items, one => JSON.stringify(one)), false],
     [compact, true],
   ] as const) {
-    const built = new BodySerializer().serialize(content, { pretty, maxBytes: Infinity })
+    const built = new BodySerializer(new QueueMemory(systemClock)).serialize(
+      content,
+      { pretty, maxBytes: Infinity },
+      requester,
+    )
     t.ok(built instanceof Promise)
     t.ok((await built).bytes.toString() === (pretty ? `${JSON.stringify(items, null, 4)}\n` : JSON.stringify(items)))
   }

@@ -24,6 +24,11 @@ export class CapturedEntry {
     this.#lock = lock
   }
 
+  /** The size of the stored entry in bytes. */
+  get size(): number {
+    return this.#bytes.length
+  }
+
   decode(): KvEntry {
     const { flags, value } = decodeKv(this.#bytes)
     const { session, lockIndex } = this.#lock

@@ -23,10 +23,12 @@ export interface KvReads {
   get(key: string): KvEntry | undefined
   /** Yields the entries under `prefix` in byte order. Consume them before the next write. */
   below(prefix: string): Iterable<KvEntry>
-  /** Collects the entries under `prefix` in byte order, as they are when the work starts. Run it to its end. */
+  /** Collects the entries under `prefix` in byte order, as they are when the work starts. Finish or close it. */
   captureBelow(prefix: string): Work<readonly CapturedEntry[]>
   /** Like {@link below}, but yields only keys, which is cheaper. */
   keysBelow(prefix: string): Iterable<string>
+  /** Counts the keys under `prefix` without visiting them. */
+  countBelow(prefix: string): number
   /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[]
   /** Whether the key exists and is mirrored from Consul. */
@@ -113,6 +115,10 @@ export class KvTable implements Table<KvReads>, KvReads {
 
   keysBelow(prefix: string): Iterable<string> {
     return this.#order.below(prefix)
+  }
+
+  countBelow(prefix: string): number {
+    return this.#order.countBelow(prefix)
   }
 
   heldBy(session: string): readonly string[] {

@@ -179,7 +179,7 @@ export function* readTransaction(
   return { results }
 }
 
-const readsTree = (op: TxnOp): op is KvOp => op.kind === 'kv' && op.verb === 'get-tree'
+export const readsTree = (op: TxnOp): op is KvOp => op.kind === 'kv' && op.verb === 'get-tree'
 
 function runExceptTrees(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
   if (!readsTree(op)) return run(draft, op)

@@ -61,6 +61,6 @@ export async function freshRead(
   const content =
     typeof members === 'string'
       ? builtJson(`{${members}${suffix}`)
-      : { items: members.items, before: `{${members.before}`, after: members.after + suffix }
+      : { ...members, before: `{${members.before}`, after: members.after + suffix }
   return builtResponse(await reads.serialize(request, content), headers)
 }

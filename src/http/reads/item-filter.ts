@@ -1,8 +1,10 @@
 import { aborted } from '../request/aborted.js'
+import { sliceSize } from '../../lib/async/in-slices.js'
 import { Meter, compileFilter, filterTooCostly } from '../../lib/filter/index.js'
 import { selectors } from './selectors.js'
 import { TimeSlicer, type SlicedWork } from './time-slicer.js'
 import type { ResponseContent } from '../response/body-serializer.js'
+import { itemBytes, type QueueMemory } from '../response/work-queue.js'
 import type { RequestQuery } from '../request/query.js'
 
 export type FilterItemType = keyof typeof selectors
@@ -16,13 +18,15 @@ const maxCpuMicros = 1_000_000
 /** The runtime for filters: a shared scheduler, a clock in milliseconds, and the CPU time used in microseconds. */
 export interface FilterWork {
   readonly slicer: TimeSlicer
+  readonly memory: QueueMemory
   readonly now: () => number
   readonly cpuTime: () => number
 }
 
 /** Returns a runtime with a new scheduler and this process's clocks. */
-export const createFilterWork = (): FilterWork => ({
+export const createFilterWork = (memory: QueueMemory): FilterWork => ({
   slicer: new TimeSlicer(),
+  memory,
   now: () => performance.now(),
   // CPU time excludes the load from other processes.
   cpuTime: () => {
@@ -47,7 +51,7 @@ export class ItemFilter {
    * Returns the matching items in order. Evaluation is time-sliced, so the list must not change meanwhile; the catalog
    * replaces its lists instead of mutating them.
    * @param isClientWaiting whether a client is still waiting; if not, rejects with HTTP_ABORTED
-   * @throws MusterError FILTER_TOO_COSTLY
+   * @throws MusterError FILTER_TOO_COSTLY, HTTP_BUSY (503)
    */
   async apply<Item>(
     items: readonly Item[],
@@ -57,7 +61,7 @@ export class ItemFilter {
     const matching: Item[] = []
     const meter = this.#meter
     const matches = this.#matches
-    const { slicer, now, cpuTime } = this.#work
+    const { slicer, memory, now, cpuTime } = this.#work
     let at = 0
     let spent = 0
     const work: SlicedWork = {
@@ -65,7 +69,7 @@ export class ItemFilter {
         return at >= items.length
       },
       advance: limit => {
-        if (at > 0 && !isClientWaiting()) throw aborted('no client is waiting for the response')
+        if (!isClientWaiting()) throw aborted('no client is waiting for the response')
         let used = 0
         let startedAt = now()
         const before = cpuTime()
@@ -83,7 +87,8 @@ export class ItemFilter {
         return used
       },
     }
-    await slicer.run(work)
+    const release = memory.reserve('filters', items.length > sliceSize ? items.length * itemBytes.reference : 0)
+    await slicer.run(work).finally(release)
     return matching
   }
 }

@@ -5,12 +5,14 @@ import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../ca
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
 import type { Revocations } from '../access/revocations.js'
-import { isAbortError } from '../request/aborted.js'
+import { aborted, isAbortError } from '../request/aborted.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { fromParameter } from '../middleware/forwarding.js'
 import { jsonType, type BodySerializer, type ResponseContent } from '../response/body-serializer.js'
 import { PreparedBody, type SerializedBody, type IndexedSource } from '../response/prepared-body.js'
+import type { Requester } from '../response/work-queue.js'
+import type { Work } from '../../lib/async/in-slices.js'
 import type { RequestQuery } from '../request/query.js'
 import { cacheHeaders } from './cache-headers.js'
 import { indexToWaitFor } from './catch-up.js'
@@ -55,7 +57,7 @@ export type Build = (isClientWaiting: () => boolean, aclFilter: AclFilter) => Re
 interface PendingBuild {
   readonly index: number
   readonly body: Promise<PreparedBody>
-  readonly waiting: ApiRequest['abortSignal'][]
+  readonly waiting: ApiRequest['isClientWaiting'][]
 }
 
 /** Caches a response for the fast path. */
@@ -118,8 +120,11 @@ export class HttpReads {
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     const blocks = options.index > 0 && (await this.#waitForChange(request, read, options))
-    const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
-    if (options.index > 0) read.authorize?.(caller)
+    const outdated = this.#outdatedBuild(request, read)
+    if (outdated !== undefined) await outdated.catch(() => undefined)
+    const hasWaited = options.index > 0 || outdated !== undefined
+    const caller = hasWaited ? await resolveCallerAgain(request) : request.caller
+    if (hasWaited) read.authorize?.(caller)
     const aclFilter = AclFilter.of(caller, request.filtersBy)
     const key = contentKey(request, read.varyBy, aclFilter)
     const cached = this.#deps.cache.body(key)
@@ -181,13 +186,18 @@ export class HttpReads {
     return { kind: 'prepared', body, headers }
   }
 
+  /** See {@link BodySerializer.collect}. */
+  collect<Result>(requester: Requester, work: Work<Result>, bytes: number): Result | Promise<Result> {
+    return this.#deps.serializer.collect(work, requester, bytes)
+  }
+
   /** Serializes content in the requested format. Above `maxBytes`, the result is a 413 response. */
   serialize(
-    { pretty }: ApiRequest,
+    request: Requester & Pick<ApiRequest, 'pretty'>,
     content: ResponseContent,
     maxBytes = this.#deps.settings().limits.httpMaxResponseBytes,
   ): SerializedBody | Promise<SerializedBody> {
-    return this.#deps.serializer.serialize(content, { pretty, maxBytes })
+    return this.#deps.serializer.serialize(content, { pretty: request.pretty, maxBytes }, request)
   }
 
   /**
@@ -240,6 +250,16 @@ export class HttpReads {
     return this.#deps.view?.source ?? topic
   }
 
+  /**
+   * Returns an unfinished build of the same read from older data. The requests that wait for it then share one build,
+   * instead of queueing one each for data that keeps changing.
+   */
+  #outdatedBuild(request: ApiRequest, read: ReadSpec): Promise<unknown> | undefined {
+    if (this.#pending.size === 0) return undefined
+    const build = this.#pending.get(contentKey(request, read.varyBy, AclFilter.of(request.caller, request.filtersBy)))
+    return build?.index === this.#source(read).index ? undefined : build?.body
+  }
+
   /** Identical requests share one build. */
   #prepare(
     request: ApiRequest,
@@ -248,18 +268,21 @@ export class HttpReads {
     key: string,
     aclFilter: AclFilter,
   ): PreparedBody | Promise<PreparedBody> {
+    if (!request.isClientWaiting()) throw aborted('the client has disconnected')
     const { build, order } = read
     const { index } = source
     const inFlight = this.#pending.get(key)
     if (inFlight?.index === index) {
-      inFlight.waiting.push(request.abortSignal)
+      inFlight.waiting.push(request.isClientWaiting)
       // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
       return inFlight.body.catch((error: unknown) => {
-        if (!isAbortError(error) || request.abortSignal().aborted) throw error
+        if (!isAbortError(error)) throw error
         return this.#prepare(request, source, read, key, aclFilter)
       })
     }
-    const waiting = [request.abortSignal]
+    const waiting = [request.isClientWaiting]
+    const isClientWaiting = (): boolean => waiting.some(isWaiting => isWaiting())
+    const shared = { pretty: request.pretty, client: request.client, isClientWaiting }
     const prepared = (built: SerializedBody): PreparedBody => {
       const body = new PreparedBody(
         { ...built, leftOut: aclFilter.hasFiltered || this.#deps.view?.isFiltered === true },
@@ -270,11 +293,11 @@ export class HttpReads {
       this.#deps.cache.cacheBody(key, body)
       return body
     }
-    const content = build(() => waiting.some(abortSignal => !abortSignal().aborted), aclFilter)
+    const content = build(isClientWaiting, aclFilter)
     const built =
       content instanceof Promise
-        ? content.then(resolved => this.serialize(request, resolved))
-        : this.serialize(request, content)
+        ? content.then(resolved => this.serialize(shared, resolved))
+        : this.serialize(shared, content)
     if (!(built instanceof Promise)) return prepared(built)
     const body = built.then(prepared).finally(() => {
       if (this.#pending.get(key)?.body === body) this.#pending.delete(key)

@@ -1,13 +1,16 @@
 import { setTimeout } from 'node:timers/promises'
 import { layingOut } from './json-layout.js'
 import type { SerializedBody } from './prepared-body.js'
-import { runAtOnce, runInSlices, type Work } from '../../lib/async/in-slices.js'
+import { itemBytes, WorkQueue, type QueueMemory, type Requester } from './work-queue.js'
+import { runAtOnce, type Work } from '../../lib/async/in-slices.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 
 /** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
 export interface JsonList {
   /** JSON text of each item. May be iterated more than once. */
   readonly items: Iterable<string>
+  /** The estimated memory that the items retain until then. */
+  readonly retainedBytes: number
   /** The JSON text around the array, where it is a member of an object. */
   readonly before?: string
   readonly after?: string
@@ -25,6 +28,7 @@ export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => str
       for (const item of items) yield json(item)
     },
   },
+  retainedBytes: items.length * itemBytes.reference,
 })
 
 /** Like {@link jsonList}, with a function that maps each item to its JSON value. */
@@ -48,30 +52,46 @@ export interface BodyFormat {
  * next allocates memory: pipelined requests, batched reads and the watches of a stream all arrive in one turn.
  */
 export class BodySerializer {
+  readonly #collecting: WorkQueue
+  readonly #serializing: WorkQueue
   #bytes = 0
   #pause: Promise<void> | undefined
-  /** Resolves when the body that is being built in slices is complete. */
-  #building: Promise<unknown> | undefined
 
-  serialize(content: ResponseContent, format: BodyFormat): SerializedBody | Promise<SerializedBody> {
-    const turn = this.#building ?? (this.#bytes >= bytesPerTurn ? this.#pause : undefined)
-    if (turn !== undefined) {
+  constructor(memory: QueueMemory) {
+    this.#collecting = new WorkQueue(memory)
+    this.#serializing = new WorkQueue(memory, () => (this.#bytes >= bytesPerTurn ? this.#pause : undefined))
+  }
+
+  /**
+   * Collects the content of a response. The first step runs at once, so that it can take a snapshot, and so that a
+   * small collection never waits.
+   * @throws like {@link WorkQueue.run}
+   */
+  collect<Result>(work: Work<Result>, requester: Requester, bytes: number): Result | Promise<Result> {
+    const first = work.next()
+    return first.done === true ? first.value : this.#collecting.run(work, requester, bytes)
+  }
+
+  /** @throws like {@link WorkQueue.run} */
+  serialize(
+    content: ResponseContent,
+    format: BodyFormat,
+    requester: Requester,
+  ): SerializedBody | Promise<SerializedBody> {
+    if (this.#serializing.isBusy) {
       // Small bodies never queue behind large ones.
       const small = runAtOnce(serializing(content, { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) }))
-      return small ?? turn.then(() => this.serialize(content, format))
+      if (small !== undefined) return small
     }
-    const complete = (built: SerializedBody | undefined): SerializedBody => {
-      const bytes = built?.bytes.length ?? format.maxBytes
-      if (bytes > chunkLength) this.#count(bytes)
-      return built ?? tooLarge(format.maxBytes)
-    }
-    const built = runInSlices(serializing(content, format))
-    if (!(built instanceof Promise)) return complete(built)
-    const completed = built.then(complete).finally(() => {
-      this.#building = undefined
-    })
-    this.#building = completed.catch(() => undefined)
-    return completed
+    const bytes = 'items' in content ? content.retainedBytes : content.bytes.length
+    return this.#serializing.run(this.#counted(content, format), requester, bytes)
+  }
+
+  *#counted(content: ResponseContent, format: BodyFormat): Work<SerializedBody> {
+    const built = yield* serializing(content, format)
+    const bytes = built?.bytes.length ?? format.maxBytes
+    if (bytes > chunkLength) this.#count(bytes)
+    return built ?? tooLarge(format.maxBytes)
   }
 
   #count(bytes: number): void {

@@ -24,7 +24,8 @@ import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../serializers/kv-json.js'
 import type { Caller } from '../../model/acl/access.js'
 import { jsonList, mappedJsonList, type ResponseContent } from '../response/body-serializer.js'
-import { filtering, runInSlices, type Work } from '../../lib/async/in-slices.js'
+import { itemBytes } from '../response/work-queue.js'
+import { filtering, visiting, type Work } from '../../lib/async/in-slices.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -118,19 +119,26 @@ function list(
   request: ApiRequest,
   authorize: (caller: Caller) => void,
 ): Promise<ApiResponse> {
-  const prefix = request.rest
+  const { rest: prefix, client } = request
   return reads.respond(request, {
     topic: catalog.kv.topics.below(prefix),
     varyBy: ['recurse'],
     authorize,
-    build: (_isClientWaiting, aclFilter) => runInSlices(listing(catalog.kv, prefix, aclFilter)),
+    build: (isClientWaiting, aclFilter) => {
+      const bytes = catalog.kv.countBelow(prefix) * itemBytes.capturedKey
+      return reads.collect({ client, isClientWaiting }, listing(catalog.kv, prefix, aclFilter), bytes)
+    },
   })
 }
 
 function* listing(kv: RouteDeps['catalog']['kv'], prefix: string, aclFilter: AclFilter): Work<ResponseContent> {
   const all = yield* kv.captureBelow(prefix)
   const entries = aclFilter.isDisabled ? all : yield* filtering(all, ({ key }) => aclFilter.canRead('key', key))
-  return entries.length === 0 ? notFoundBody : jsonList(entries, entry => kvJson(entry.decode()))
+  if (entries.length === 0) return notFoundBody
+  // The values count too, because the list retains those that are overwritten.
+  let retainedBytes = 0
+  yield* visiting(entries, ({ size }) => (retainedBytes += itemBytes.capturedKey + size))
+  return { ...jsonList(entries, entry => kvJson(entry.decode())), retainedBytes }
 }
 
 function keys(
@@ -138,7 +146,7 @@ function keys(
   request: ApiRequest,
   authorize: (caller: Caller) => void,
 ): Promise<ApiResponse> {
-  const { rest: prefix, query } = request
+  const { rest: prefix, query, client } = request
   // Old clients use this misspelled name.
   const separator = query.first(query.has('separator') ? 'separator' : 'seperator')
   function* listingKeys(all: readonly string[], aclFilter: AclFilter): Work<ResponseContent> {
@@ -153,7 +161,10 @@ function keys(
     topic: catalog.kv.topics.below(prefix),
     varyBy: ['keys', 'separator', 'seperator'],
     authorize,
-    build: (_isClientWaiting, aclFilter) => runInSlices(listingKeys([...catalog.kv.keysBelow(prefix)], aclFilter)),
+    build: (isClientWaiting, aclFilter) => {
+      const all = [...catalog.kv.keysBelow(prefix)]
+      return reads.collect({ client, isClientWaiting }, listingKeys(all, aclFilter), all.length * itemBytes.reference)
+    },
   })
 }
 

@@ -217,7 +217,7 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
     const service = aclFilter.canRead('service', query.service.service) ? query.service.service : ''
     const members = {
       before: `"Service":${JSON.stringify(service)},"Nodes":`,
-      items: jsonList(instances, one => nodes.json(one, outcome.datacenter, translation)).items,
+      ...jsonList(instances, one => nodes.json(one, outcome.datacenter, translation)),
       after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
     }
     // Reveal nothing about the query's own token to the caller.

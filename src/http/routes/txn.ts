@@ -5,6 +5,7 @@ import {
   nodesOf,
   plannedWrites,
   readTransaction as answerFrom,
+  readsTree,
   runTransaction,
   type CatalogReads,
   type TxnOp,
@@ -24,6 +25,7 @@ import { findOverride } from './catalog-overrides.js'
 import { readTransaction } from '../request/txn-body.js'
 import { resultJson } from '../serializers/txn-json.js'
 import { jsonList, jsonType, type ResponseContent } from '../response/body-serializer.js'
+import { itemBytes } from '../response/work-queue.js'
 import { layoutLength } from '../response/json-layout.js'
 
 /** Bytes charged for a result that the caller cannot read: it costs work, but its real size must not leak. */
@@ -46,9 +48,10 @@ export const txnRoutes = (deps: RouteDeps): readonly Route[] => [
 ]
 
 async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const { catalog, settings, reads } = deps
+  const { catalog, settings, reads, queueMemory } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize, request.consul.maxTxnOperations)
+  const isWrite = ops.some(isWriteOp)
   const hints = new Set<string | undefined>()
   const authorize = (op: TxnOp, state: CatalogReads): string | undefined => {
     const denial = denialOf(request.caller, op, state)
@@ -71,21 +74,28 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
         ? { errors: outcome.errors.map(reworded) }
         : { results: await runInSlices(filtering(outcome.results, one => isResultVisible(one, aclFilter))) }
     const hint = hintHeaders('errors' in outcome && hints.size > 0 ? [...hints].join(' | ') : undefined)
-    // The size was checked before the commit; an applied transaction always gets its results.
-    return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), [
-      ...headers,
-      ...hint,
-    ])
+    // The limits were checked before the commit; an applied transaction always gets its results.
+    const content = txnContent(visible, datacenter, isWrite, extra)
+    return builtResponse(await reads.serialize(request, content, Infinity), [...headers, ...hint])
   }
-  if (!ops.some(isWriteOp)) {
+  const treeKeys = ops.filter(readsTree).reduce((sum, { data }) => sum + catalog.kv.countBelow(data.key), 0)
+  if (!isWrite) {
     const { queryMeta, headers } = await prepareRead(deps, request)
-    return respond(await runInSlices(answerFrom(catalog, ops, authorize, limit)), queryMeta, headers)
+    const outcome = await reads.collect(
+      request,
+      answerFrom(catalog, ops, authorize, limit),
+      treeKeys * itemBytes.capturedKey,
+    )
+    return respond(outcome, queryMeta, headers)
   }
   const nodes = ops.flatMap(op => nodesOf(catalog, op))
   const override = await findOverride(deps, request.caller, nodes, () => plannedWrites(catalog, ops, authorize))
-  if (override === undefined) return respond(await runTransaction(catalog, ops, authorize, limit, request.cause))
-  hints.add(override.error.hint)
-  return respond({ errors: [{ opIndex: override.opIndex, what: override.error.message }] })
+  if (override !== undefined) {
+    hints.add(override.error.hint)
+    return respond({ errors: [{ opIndex: override.opIndex, what: override.error.message }] })
+  }
+  const release = queueMemory.reserve(request.client, treeKeys * itemBytes.decodedKey)
+  return runTransaction(catalog, ops, authorize, limit, request.cause).then(respond).finally(release)
 }
 
 /** Waits for the consistency that a read-only transaction requests, and returns the metadata of its response. */
@@ -109,14 +119,23 @@ async function prepareRead({ catalog, settings, membership, lastContact }: Route
 }
 
 /** Returns a transaction's response content. `extra` holds additional members of the object. */
-function txnContent(outcome: TxnOutcome, datacenter: string, extra: object = {}): ResponseContent {
+function txnContent(outcome: TxnOutcome, datacenter: string, isReserved: boolean, extra: object = {}): ResponseContent {
   if ('errors' in outcome) {
     const Errors = outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what }))
     return { status: 409, type: jsonType, bytes: Buffer.from(JSON.stringify({ Results: null, Errors, ...extra })) }
   }
   const after = `,${JSON.stringify({ Errors: null, ...extra }).slice(1)}`
-  return { ...jsonList(outcome.results, one => resultJson(one, datacenter)), before: '{"Results":', after }
+  const retainedBytes = isReserved ? 0 : outcome.results.reduce((sum, result) => sum + memoryOf(result), 0)
+  return {
+    ...jsonList(outcome.results, one => resultJson(one, datacenter)),
+    before: '{"Results":',
+    after,
+    retainedBytes,
+  }
 }
+
+const memoryOf = (result: TxnResult): number =>
+  result.kind === 'kv' ? itemBytes.decodedKey + result.entry.value.length : itemBytes.reference
 
 /** Estimates the bytes that a result adds to the response, without encoding a KV value. */
 function resultSize(result: TxnResult, datacenter: string, pretty: boolean): number {

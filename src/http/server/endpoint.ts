@@ -108,7 +108,7 @@ export class Endpoints {
       if (isAbortError(error)) response.destroy()
       else result = this.#errors.of(request.method ?? 'GET', error, requested)
     }
-    if (result === undefined) return
+    if (result === undefined || (response.destroyed && result.kind !== 'stream')) return
     try {
       const compressing = send(request, response, result, this.#sendOptions(requested, clusterPort))
       if (compressing !== undefined) await compressing
@@ -132,7 +132,7 @@ export class Endpoints {
     let flat: FlatResponse
     try {
       const response =
-        parsed.earlyResponse ?? (await this.#dispatch(inProcessExchange(own, abortSignal), parsed)) ?? empty()
+        parsed.earlyResponse ?? (await this.#dispatch(inProcessExchange(own, abortSignal, signal), parsed)) ?? empty()
       flat = flatten(response.kind === 'stream' ? streamNotAllowed : response, false)
       own.reserve?.(flat.bytes.length)
     } catch (error) {

@@ -22,6 +22,7 @@ export interface ApiExchange {
   /** Absent for an in-process request. */
   readonly socket?: SocketEnds
   readonly header: (name: string) => string | undefined
+  readonly isClientWaiting: () => boolean
   readonly body: (limit: number) => Promise<Buffer>
   readonly upload: (limit: number) => AsyncIterable<Buffer>
   /** Forwards the request. Resolves to undefined if the response has already been written. */
@@ -44,6 +45,7 @@ export function exchangeOf(
     client: peerAddress(request.socket),
     socket: request.socket,
     header: name => headerOf(request, name),
+    isClientWaiting: () => !response.destroyed,
     body: limit => readBody(request, limit),
     upload: limit => readBodyChunks(request, limit),
     forward: async (upstreams, options) => {
@@ -64,16 +66,18 @@ export function exchangeOf(
 
 export const noBody = Buffer.alloc(0)
 
-/** Wraps an in-process request, which `signal` cancels. */
+/** Wraps an in-process request, which `signal` cancels. `caller` is the signal without the server's shutdown. */
 export const inProcessExchange = (
   { method, body = noBody, headers: callerHeaders = [], reserve, callerName }: InternalRequest,
   signal: AbortSignalLike,
+  caller: AbortSignalLike,
 ): ApiExchange => ({
   method,
   clusterPort: undefined,
   client: undefined,
   callerName,
   header: name => headerValue(callerHeaders, name),
+  isClientWaiting: () => !caller.aborted,
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
   forward: async (upstreams, { target, mayDefer, requestHeaders: headers }) => {

@@ -27,6 +27,7 @@ export function requestOf(
     query,
     pretty,
     abortSignal,
+    isClientWaiting: exchange.isClientWaiting,
     url,
     consul,
     method: exchange.method,

@@ -41,6 +41,7 @@ import { webUiRoutes } from '../routes/web-ui.js'
 import { UnreadResponses } from '../response/unread-responses.js'
 import { createFragments } from '../reads/fragments-for.js'
 import { BodySerializer } from '../response/body-serializer.js'
+import { QueueMemory } from '../response/work-queue.js'
 import { headerValue, type HeaderList } from '../header-list.js'
 import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
 import { needsDenyHeader } from '../middleware/guards.js'
@@ -83,7 +84,8 @@ class AgentHttpServer implements HttpServer {
     const lastContact = (): number => Math.round(options.lastContact?.() ?? 0)
     const knownLeader = (): boolean => membership.leader() !== '' && lastContact() === 0
     const access = this.#access(options)
-    const readsDeps = { ...this.#readsDeps(knownLeader), revocations: access.revocations }
+    const queueMemory = new QueueMemory(clock, options.maxQueuedBytes)
+    const readsDeps = { ...this.#readsDeps(knownLeader, queueMemory), revocations: access.revocations }
     const reads = new HttpReads({ ...readsDeps, catalog, alwaysCurrent: options.alwaysCurrent, lastContact })
     this.#deps = {
       agent,
@@ -103,7 +105,8 @@ class AgentHttpServer implements HttpServer {
       reads,
       settings: () => this.#prepared.settings,
       events: this.#eventLog(options),
-      filterWork: createFilterWork(),
+      filterWork: createFilterWork(queueMemory),
+      queueMemory,
       fragmentsFor: createFragments(() => this.#prepared.settings),
       closing: this.#closing.signal,
       portsClosed: options.portsClosed ?? this.#portsClosed.promise,
@@ -258,14 +261,17 @@ class AgentHttpServer implements HttpServer {
   }
 
   /** Dependencies shared by reads of the local catalog and of views. */
-  #readsDeps(knownLeader: () => boolean): Omit<ConstructorParameters<typeof ViewReads>[2], 'revocations'> {
+  #readsDeps(
+    knownLeader: () => boolean,
+    memory: QueueMemory,
+  ): Omit<ConstructorParameters<typeof ViewReads>[2], 'revocations'> {
     const { clock, random, metrics } = this.#options
     const blocked = metrics.gauge('http.blocked_queries', 'Blocking queries waiting for a change')
     let waiting = 0
     return {
       clock,
       cache: this.#cache,
-      serializer: new BodySerializer(),
+      serializer: new BodySerializer(memory),
       random,
       cacheResponse: responseCacher(this.#cache, this.#callers, () => this.#prepared),
       settings: () => this.#prepared.settings,

@@ -78,6 +78,8 @@ export interface HttpServerOptions {
   readonly maxOpenFiles?: number | undefined
   /** Overrides the limit on forwarded blocking queries. */
   readonly maxWatches?: number | undefined
+  /** Overrides the limit on the memory of responses that wait to be built. */
+  readonly maxQueuedBytes?: number | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
   readonly unreadLimits?: UnreadLimits | undefined
 }

@@ -67,6 +67,11 @@ export class SortedKeys {
     return this.#read(prefix, key => key.startsWith(prefix))
   }
 
+  /** Counts the keys that start with `prefix`, except those in which the last code point of Unicode follows it. */
+  countBelow(prefix: string): number {
+    return this.#rank(`${prefix}\u{10ffff}`) - this.#rank(prefix)
+  }
+
   /** Yields the keys in [from, to) in order; an empty `to` is unbounded. Do not modify the set while iterating. */
   between(from: string, to: string): Generator<string> {
     return this.#read(from, key => to === '' || compareText(key, to) < 0)
@@ -82,6 +87,14 @@ export class SortedKeys {
         yield key
       }
     }
+  }
+
+  /** Returns the number of keys that are less than `key`. */
+  #rank(key: string): number {
+    const last = this.#runOf(key)
+    let count = lowerBound(this.#runs[last] ?? [], key)
+    for (let at = 0; at < last; at++) count += this.#runs[at]?.length ?? 0
+    return count
   }
 
   /** Returns the index of the last run that starts at or before `key`, or -1 if there is none. */

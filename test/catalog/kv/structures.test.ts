@@ -43,6 +43,10 @@ void t.test('SortedKeys loses no key while it grows to 5,000 keys and shrinks to
   for (const key of all) keys.add(key)
   t.strictSame([...keys.below('key/')], [...all].sort(bytes))
   t.strictSame([...keys.below('key/49')], all.filter(key => key.startsWith('key/49')).sort(bytes))
+  t.strictSame(
+    ['', 'key/1', 'key/49', 'a', 'z'].map(prefix => keys.countBelow(prefix)),
+    [5000, 1111, 111, 0, 0],
+  )
   for (const key of all.slice(100)) keys.delete(key)
   t.strictSame([...keys.below('')], all.slice(0, 100).sort(bytes))
 })

@@ -2,6 +2,8 @@ import t from 'tap'
 import { TimeSlicer, type SlicedWork } from '../../../src/http/reads/time-slicer.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { ItemFilter, type FilterWork } from '../../../src/http/reads/item-filter.js'
+import { QueueMemory } from '../../../src/http/response/work-queue.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 
 /** A time slicer whose event loop turns are run by the test. */
 function handCranked() {
@@ -75,9 +77,9 @@ t.test('a task that throws does not affect the other tasks of the time-slicing s
 })
 
 /** A clock that advances `step` milliseconds on every read, all of which count as CPU time. */
-function ticking(step: number): Pick<FilterWork, 'now' | 'cpuTime'> {
+function ticking(step: number): Pick<FilterWork, 'now' | 'cpuTime' | 'memory'> {
   let now = 0
-  return { now: () => (now += step), cpuTime: () => now * 1000 }
+  return { now: () => (now += step), cpuTime: () => now * 1000, memory: new QueueMemory(systemClock) }
 }
 
 const item = (text: string) => ({ Output: text })

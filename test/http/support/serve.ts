@@ -49,6 +49,7 @@ export async function serve(
       | 'keyrings'
       | 'unreadLimits'
       | 'maxWatches'
+      | 'maxQueuedBytes'
       | 'maxOpenFiles'
       | 'problems'
       | 'declarations'
@@ -96,6 +97,7 @@ export async function serve(
     datacenters: options.datacenters,
     keyrings: options.keyrings,
     maxWatches: options.maxWatches,
+    maxQueuedBytes: options.maxQueuedBytes,
     maxOpenFiles: options.maxOpenFiles,
     unreadLimits: options.unreadLimits,
     problems: options.problems,

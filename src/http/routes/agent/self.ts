@@ -156,7 +156,7 @@ async function self({ settings, agent, membership, coordinates, clock, clusterPo
 
 async function members(
   { membership, readiness, filterWork }: RouteDeps,
-  { query, caller, filtersBy, abortSignal, consul }: ApiRequest,
+  { query, caller, filtersBy, isClientWaiting, consul }: ApiRequest,
 ): Promise<ApiResponse> {
   const aclFilter = AclFilter.of(caller, filtersBy)
   const wan = query.first('wan') !== ''
@@ -181,12 +181,7 @@ async function members(
           ...memberJson(member, consul),
           ...(lostContact !== undefined && lostContactJson(member, lostContact)),
         }))
-  const matching =
-    (await selection?.apply(
-      visible,
-      one => one,
-      () => !abortSignal().aborted,
-    )) ?? visible
+  const matching = (await selection?.apply(visible, one => one, isClientWaiting)) ?? visible
   return json(matching, 200, [
     ...aclFilterHeaders({ leftOut: aclFilter.hasFiltered, isEmpty: matching.length === 0 }, caller, filtersBy),
     ...warningHeader(isSample ? ['the list is incomplete: this agent cannot fetch all members from a server'] : []),
