@@ -45,6 +45,9 @@ export function openSingleServerStore(
         keys: keys.slice(0, 20).join(', '),
       })
     },
+    onMetaPageDropped: () => {
+      log.warn('dropped a damaged meta page of the store, as requested by drop-damaged; the last writes may be lost')
+    },
     report: error => {
       if (error === undefined) log.info('the store accepts writes again')
       else log.error(error.message, error.hint === undefined ? {} : { remedy: error.hint })

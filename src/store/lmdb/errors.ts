@@ -23,9 +23,6 @@ const codeOf = (error: unknown): unknown =>
 /** Whether the error is EIO, which LMDB also returns for a partial write. */
 export const isIoError = (error: unknown): boolean => codeOf(error) === 5
 
-/** Whether the error is ENOMEM, which LMDB returns if it cannot map the data file. */
-export const isMemoryError = (error: unknown): boolean => codeOf(error) === 12
-
 /** Whether the disk is full, read-only (30 is EROFS) or broken. */
 export const isDiskError = (error: unknown): boolean =>
   fullCodes.has(codeOf(error)) || isIoError(error) || codeOf(error) === 30 || isDiskFailure(error)

@@ -12,7 +12,7 @@ import { EmbeddedStore, type EmbeddedOptions, type OpenedEngine } from '../embed
 import type { KeyState } from '../evaluate-batch.js'
 import { diskQuota } from './disk-quota.js'
 import { lmdbEngine, type LmdbEngineDeps } from './engine.js'
-import { corrupt, isMemoryError, openFailed } from './errors.js'
+import { corrupt, openFailed } from './errors.js'
 import {
   assertLockFileWritable,
   padTruncatedFile,
@@ -26,7 +26,7 @@ import {
 } from './file.js'
 import { damagedRecord, dropDamagedFile, initializeStore, recordName, revisionOf, type Database } from './format.js'
 import { DatabaseHandle } from './handle.js'
-import { isSecondMetaPageInvalid } from './pages.js'
+import { replaceMetaPage, suspectMetaPages } from './pages.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
 import { lockDirectory } from './owner.js'
@@ -44,6 +44,8 @@ export interface LmdbOptions extends EmbeddedOptions {
   readonly report?: (error: MusterError | undefined) => void
   /** Called with the printable keys of the damaged records dropped because of the `drop-damaged` file. */
   readonly onRecordsDropped?: (keys: readonly string[]) => void
+  /** Called if a damaged meta page was replaced because of that file. */
+  readonly onMetaPageDropped?: () => void
 }
 
 /**
@@ -61,7 +63,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   try {
     ensureFolder(directory, 0o700)
     unlock = lockDirectory(directory)
-    await prepareFiles(directory)
+    await prepareFiles(options)
     handle = new DatabaseHandle({
       directory,
       open: mode => openDatabase(directory, mapSize, mode === 'read-only'),
@@ -83,20 +85,37 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   } catch (error) {
     await handle?.close()
     unlock?.()
-    if (isMemoryError(error) && hasDataFile(directory) && isSecondMetaPageInvalid(directory))
-      throw corrupt(directory, 'a meta page of data.mdb is invalid', error)
     throw openFailed(directory, error)
   }
 }
 
 /** Creates the store if there is none. @throws MusterError STORE_FAILED if its files are damaged */
-async function prepareFiles(directory: string): Promise<void> {
+async function prepareFiles(options: LmdbOptions): Promise<void> {
+  const { directory } = options
   const error = storeFilesError(directory)
   if (error !== undefined) throw corrupt(directory, error)
   assertLockFileWritable(directory)
   if (!hasDataFile(directory)) return create(directory)
+  checkMetaPages(options)
   const damage = await findDamage(directory)
   if (damage !== undefined) throw corrupt(directory, damage)
+}
+
+/**
+ * Nothing shows whether a damaged meta page was the newer one, so the other may lack an acknowledged write.
+ * @throws MusterError STORE_FAILED, unless the operator accepts that with the `drop-damaged` file
+ */
+function checkMetaPages({ directory, onMetaPageDropped }: LmdbOptions): void {
+  const [page, otherPage] = suspectMetaPages(directory)
+  if (page === undefined) return
+  if (otherPage !== undefined) throw corrupt(directory, 'the two meta pages of data.mdb contradict each other')
+  const consent = dropDamagedFile(directory)
+  if (!existsSync(consent)) {
+    const hint = `; or create the empty file ${consent} and restart to continue without those writes`
+    throw corrupt(directory, 'a meta page of data.mdb is invalid, so the last writes may be lost', undefined, hint)
+  }
+  replaceMetaPage(directory, page)
+  onMetaPageDropped?.()
 }
 
 /** Creates the data file atomically, so an empty one always indicates data loss rather than an interrupted start. */

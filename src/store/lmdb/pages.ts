@@ -2,7 +2,7 @@
  * Reads pages of the data file directly, to find damage that LMDB does not detect. The offsets are those of `mdb.c` on
  * a 64-bit, little-endian system.
  */
-import { closeSync, openSync, readSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { dataFile, pageSize } from './file.js'
 
 type PageReader = (number: bigint) => Buffer
@@ -30,9 +30,40 @@ function withPages<Result>(directory: string, use: (read: PageReader) => Result)
   }
 }
 
-/** LMDB validates only the first meta page, and may take the size of its memory map from the second. */
-export const isSecondMetaPageInvalid = (directory: string): boolean =>
-  withPages(directory, read => !read(1n).subarray(0, 32).includes(magic))
+const hasPageSize = (meta: Buffer): boolean => meta.readUInt32LE(metaAt.pageSize) === pageSize
+const hasKnownLayout = (meta: Buffer): boolean => meta.indexOf(magic) === metaAt.magic && hasPageSize(meta)
+const transactionOf = (meta: Buffer): bigint => meta.readBigUInt64LE(metaAt.transaction)
+
+/**
+ * Returns the numbers of the meta pages that may be damaged: none, one, or both if they only contradict each other.
+ * Transactions write the two pages in turn. LMDB validates only the first, and silently goes back by one transaction
+ * if the second has lost its number. Returns none for a file with another layout.
+ */
+export const suspectMetaPages = (directory: string): readonly number[] =>
+  withPages(directory, read => {
+    const pages = [read(0n), read(1n)] as const
+    const [first, second] = pages
+    // The first page changes if another agent is using the store.
+    if (!pages.some(hasKnownLayout) || !read(0n).equals(first)) return []
+    const isFirstUnused = transactionOf(first) === 0n && first.readBigUInt64LE(metaAt.freeListRoot) === noPage
+    const isConsecutive = [1n, -1n].includes(transactionOf(first) - transactionOf(second))
+    if (pages.every(hasPageSize) && (isConsecutive || isFirstUnused)) return []
+    return pages.every(hasKnownLayout) ? [0, 1] : [pages.findIndex(page => !hasKnownLayout(page))]
+  })
+
+/** Replaces a meta page with a copy of the other one, as a transaction without changes would. */
+export function replaceMetaPage(directory: string, number: number): void {
+  const page = withPages(directory, read => read(BigInt(1 - number)))
+  page.writeBigUInt64LE(BigInt(number), headerAt.number)
+  page.writeBigUInt64LE(transactionOf(page) + 1n, metaAt.transaction)
+  const file = openSync(dataFile(directory), 'r+')
+  try {
+    writeSync(file, page, 0, pageSize, number * pageSize)
+    fsyncSync(file)
+  } finally {
+    closeSync(file)
+  }
+}
 
 /**
  * Whether a page of the free list has been overwritten. LMDB would follow its pointers to arbitrary memory, so a trial
@@ -41,7 +72,7 @@ export const isSecondMetaPageInvalid = (directory: string): boolean =>
 export const hasOverwrittenFreeList = (directory: string): boolean =>
   withPages(directory, read => {
     const meta = newestMetaPage(read)
-    if (meta.indexOf(magic) !== metaAt.magic || meta.readUInt32LE(metaAt.pageSize) !== pageSize) return false
+    if (!hasKnownLayout(meta)) return false
     const root = meta.readBigUInt64LE(metaAt.freeListRoot)
     // If another agent is using the store, its commits may have reused the pages meanwhile.
     return root !== noPage && !isTreeIntact(read, root) && newestMetaPage(read).equals(meta)
@@ -50,7 +81,7 @@ export const hasOverwrittenFreeList = (directory: string): boolean =>
 function newestMetaPage(read: PageReader): Buffer {
   const first = read(0n)
   const second = read(1n)
-  return first.readBigUInt64LE(metaAt.transaction) >= second.readBigUInt64LE(metaAt.transaction) ? first : second
+  return transactionOf(first) >= transactionOf(second) ? first : second
 }
 
 /** Every page of a tree starts with its own number, and so does the first overflow page of a value. */

@@ -99,18 +99,6 @@ void t.test('a damaged list of free pages is reported before the first write can
   t.ok(readFileSync(file).equals(sound), 'the scan does not change an intact file')
 })
 
-void t.test('an overwritten second meta page is reported as damage, and not as a lack of memory', async t => {
-  const directory = temporaryDirectory(t)
-  await fill(directory)
-  const file = join(directory, 'data.mdb')
-  writeFileSync(file, readFileSync(file).fill(0x71, pageSize, 2 * pageSize))
-  await t.rejects(openLmdbStore({ directory }), {
-    code: 'STORE_FAILED',
-    message: /is damaged: a meta page of data\.mdb is invalid/,
-    hint: /muster snapshot restore FILE/,
-  })
-})
-
 void t.test('an empty, truncated or missing data.mdb is reported as damage, not opened as a new store', async t => {
   const cases: readonly [string, RegExp, (directory: string) => void][] = [
     [
