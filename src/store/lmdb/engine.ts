@@ -48,10 +48,8 @@ export interface LmdbEngineDeps {
   readonly clock: Clock
 }
 
-/** Creates the storage engine that persists a single server's store in an open LMDB database. */
-export const lmdbEngine = (deps: LmdbEngineDeps): StorageEngine => new LmdbEngine(deps)
-
-class LmdbEngine implements StorageEngine {
+/** The storage engine that persists a single server's store in an open LMDB database. */
+export class LmdbEngine implements StorageEngine {
   readonly name = 'lmdb'
   readonly #deps: LmdbEngineDeps
   /** The key that exists while this process owns the database. Every write is conditional on it. */
@@ -141,6 +139,12 @@ class LmdbEngine implements StorageEngine {
     this.#revision = revision
     if (this.#lastError !== undefined) recordWrite(directory, undefined)
     this.#lastError = undefined
+  }
+
+  /** LMDB reuses the pages that a commit frees only after another commit, so this queues one without changes. */
+  releasePages(): void {
+    // `write` reports its failure.
+    this.#deps.betweenWrites(() => this.write(new Map(), this.#revision, () => undefined)).catch(() => undefined)
   }
 
   async close(): Promise<void> {

@@ -10,8 +10,8 @@ import type { MusterError } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { EmbeddedStore, type EmbeddedOptions, type OpenedEngine } from '../embedded.js'
 import type { KeyState } from '../evaluate-batch.js'
-import { diskQuota } from './disk-quota.js'
-import { lmdbEngine, type LmdbEngineDeps } from './engine.js'
+import { DiskQuota } from './disk-quota.js'
+import { LmdbEngine, type LmdbEngineDeps } from './engine.js'
 import { corrupt, openFailed } from './errors.js'
 import {
   assertLockFileWritable,
@@ -186,7 +186,7 @@ async function readAll(
     }),
   )
   dropDamaged(database, options, damaged)
-  const engine = lmdbEngine({
+  const engine = new LmdbEngine({
     handle,
     diskError,
     revision: currentRevision,
@@ -200,7 +200,10 @@ async function readAll(
     report,
     clock,
   })
-  return { engine, revision: currentRevision, keys, leases, quota: diskQuota(handle, directory) }
+  const releasePages = (): void => {
+    engine.releasePages()
+  }
+  return { engine, revision: currentRevision, keys, leases, quota: new DiskQuota({ handle, directory, releasePages }) }
 }
 
 /**
