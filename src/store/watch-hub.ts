@@ -32,13 +32,14 @@ interface Watcher {
   cursor: number
   readonly on: (batch: ChangeBatch) => void
   closed: boolean
-  /** A difference is loading; new changes wait in the history. */
-  loading: boolean
+  /** Set while a difference is loading, to the last change of each key that was published since. */
+  changedWhileLoading: Map<string, StoreChange> | undefined
 }
 
 /**
  * Returns the entries modified after `after`, as of revision `at`, which is the hub's revision at the time of the call.
- * A synchronous implementation may therefore ignore `at` and read its current entries.
+ * A synchronous implementation may therefore ignore `at` and read its current entries. An asynchronous one may omit a
+ * key whose next change is published before it resolves.
  */
 export type EntriesAfter = (after: number, at: Revision) => readonly StoreEntry[] | Promise<readonly StoreEntry[]>
 
@@ -47,6 +48,8 @@ const retryDelayMs = 250
 
 export const changeRevision = (change: StoreChange): Revision =>
   change.kind === 'put' ? change.entry.modified : change.revision
+
+const changeKey = (change: StoreChange): string => (change.kind === 'put' ? change.entry.key : change.key)
 
 /**
  * Delivers batches to each watcher from its own starting revision, in order and without gaps. A bounded history serves
@@ -87,7 +90,7 @@ export class WatchHub {
   add(after: Revision, on: (batch: ChangeBatch) => void): Subscription & { readonly behind: boolean; catchUp(): void } {
     // Revision 1 is the empty store: a watcher that starts there has missed no deletions.
     if (after > 1 && after < this.#deletionsFrom) throw compacted(after, this.#deletionsFrom)
-    const watcher: Watcher = { cursor: after, on, closed: false, loading: false }
+    const watcher: Watcher = { cursor: after, on, closed: false, changedWhileLoading: undefined }
     this.#watchers.add(watcher)
     return {
       behind: after < this.revision,
@@ -107,7 +110,10 @@ export class WatchHub {
     this.revision = batch.revision
     this.#record(batch)
     for (const watcher of [...this.#watchers]) {
-      if (watcher.cursor === before && !watcher.loading) this.#deliver(watcher, batch)
+      const { changedWhileLoading } = watcher
+      if (changedWhileLoading !== undefined)
+        for (const change of batch.changes) changedWhileLoading.set(changeKey(change), change)
+      else if (watcher.cursor === before) this.#deliver(watcher, batch)
       else this.#serve(watcher)
     }
     this.#trim()
@@ -124,13 +130,12 @@ export class WatchHub {
   }
 
   #serve(watcher: Watcher): void {
-    if (watcher.cursor >= this.revision || watcher.loading || watcher.closed) return
+    if (watcher.cursor >= this.revision || watcher.changedWhileLoading !== undefined || watcher.closed) return
     if (watcher.cursor < this.#historyFrom) {
       const at = this.revision
-      // Collect the deletions now: a key that is written again while the entries load would no longer count as deleted.
       const deletions = this.#deletionsAfter(watcher.cursor)
       const loaded = this.#entriesAfter(watcher.cursor, at)
-      if (loaded instanceof Promise) this.#deliverWhenLoaded(watcher, at, deletions, loaded)
+      if (loaded instanceof Promise) this.#deliverWhenLoaded(watcher, deletions, loaded)
       else this.#deliver(watcher, { revision: at, changes: inOrder(deletions, loaded) })
       return
     }
@@ -156,20 +161,20 @@ export class WatchHub {
 
   #deliverWhenLoaded(
     watcher: Watcher,
-    at: Revision,
     deletions: readonly StoreChange[],
     loaded: Promise<readonly StoreEntry[]>,
   ): void {
-    watcher.loading = true
+    const changed = (watcher.changedWhileLoading = new Map<string, StoreChange>())
     loaded.then(
       entries => {
-        watcher.loading = false
-        this.#deliver(watcher, { revision: at, changes: inOrder(deletions, entries) })
-        this.#serve(watcher)
+        watcher.changedWhileLoading = undefined
+        const unchanged = inOrder(deletions, entries).filter(change => !changed.has(changeKey(change)))
+        const changes = unchanged.concat(inOrder([...changed.values()], []))
+        this.#deliver(watcher, { revision: this.revision, changes })
       },
       () => {
         setTimeout(() => {
-          watcher.loading = false
+          watcher.changedWhileLoading = undefined
           this.#serve(watcher)
         }, retryDelayMs).unref()
       },
@@ -226,8 +231,8 @@ const droppedBatch: ChangeBatch = { revision: revision(0), changes: [] }
 /** Maximum placeholders before the history array is compacted. */
 const maxDropped = 1024
 
-const inOrder = (deletions: readonly StoreChange[], entries: readonly StoreEntry[]): StoreChange[] =>
-  [...deletions, ...entries.map((entry): StoreChange => ({ kind: 'put', entry }))].sort(
+const inOrder = (changes: readonly StoreChange[], entries: readonly StoreEntry[]): StoreChange[] =>
+  [...changes, ...entries.map((entry): StoreChange => ({ kind: 'put', entry }))].sort(
     (a, b) => changeRevision(a) - changeRevision(b),
   )
 

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { deferred } from '../../src/lib/async/deferred.js'
 import { revision } from '../../src/store/index.js'
 import type { ChangeBatch, StoreChange, StoreEntry } from '../../src/store/index.js'
 import { WatchHub } from '../../src/store/watch-hub.js'
@@ -158,4 +159,26 @@ void t.test('a store watcher that is closed during a delivery receives nothing m
   put('b')
   t.strictSame(seen, ['first'])
   t.end()
+})
+
+void t.test('a difference that loads slowly includes the changes that were published meanwhile', async t => {
+  const entry = (key: string, at: number): StoreEntry => ({
+    key,
+    value: Buffer.alloc(1),
+    created: revision(at),
+    modified: revision(at),
+  })
+  const loaded = deferred<readonly StoreEntry[]>()
+  const hub = new WatchHub(revision(4), () => loaded.promise, { changes: 0, bytes: 0, deletions: 10 })
+  const seen: ChangeBatch[] = []
+  hub.add(revision(1), batch => seen.push(batch)).catchUp()
+  hub.publish({ revision: revision(5), changes: [{ kind: 'put', entry: entry('rewritten', 5) }] })
+  hub.publish({ revision: revision(6), changes: [{ kind: 'delete', key: 'deleted', revision: revision(6) }] })
+  loaded.resolve([entry('deleted', 2), entry('unchanged', 3)])
+  await loaded.promise
+  t.strictSame(summarize(seen), ['+unchanged', '+rewritten', '-deleted'])
+  t.strictSame(
+    seen.map(batch => batch.revision),
+    [6],
+  )
 })

@@ -77,6 +77,7 @@ const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' 
   'watch-lost': 'warn',
   'watch-resumed': 'info',
   'watch-compacted': 'info',
+  'load-progress': 'info',
   'full': 'error',
   'writable': 'info',
   'txn-limit-detected': 'info',

@@ -4,7 +4,7 @@ import type { EtcdClient } from './etcd-client.js'
 import type { WatchFeed } from './watch-feed.js'
 import type { Keyspace } from './keyspace.js'
 import type { FeedSync } from './feed-sync.js'
-import { methods } from './protocol/methods.js'
+import { currentRevision } from './etcd-watch.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 
 /**
@@ -36,17 +36,11 @@ export class Barrier {
   constructor({ client, feed, feedSync, keys, readLease }: BarrierDeps) {
     this.#feed = feed
     this.#readLease = readLease
-    // This key is never written. It is read only for the revision in the response header.
-    const key = keys.internalKey('barrier')
     const waitForRevision = async (newest: number): Promise<Revision> => {
       await feedSync.waitFor(newest)
       return feed.hub.revision
     }
-    const readFromQuorum = async (): Promise<Revision> => {
-      const { header } = await client.call(methods.range, { key, countOnly: true })
-      client.observeTerm(header.raftTerm)
-      return await waitForRevision(header.revision)
-    }
+    const readFromQuorum = async (): Promise<Revision> => await waitForRevision(await currentRevision(client, keys))
     this.#quorumRead = new CoalescedRead(readFromQuorum)
     this.#holderRead = new CoalescedRead(async () => {
       const newest = await readLease?.fetchHolderRevision()

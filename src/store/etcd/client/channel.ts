@@ -8,7 +8,7 @@ import { EndpointConnection } from './endpoint-connection.js'
 import { methods, type EtcdMethod } from './protocol/methods.js'
 import type { EtcdConnection } from './types.js'
 
-/** A page of the initial load can have hundreds of megabytes. */
+/** etcd's own limit. The size of a page or of a watch response depends on the stored values. */
 const maxMessageBytes = 2 ** 31 - 1
 
 export interface EtcdCallOptions {

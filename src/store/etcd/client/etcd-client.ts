@@ -26,6 +26,7 @@ export interface EtcdStoreEvent {
   /**
    * - `watch-lost`, `watch-resumed`: the store's watch on etcd broke, or works again.
    * - `watch-compacted`: etcd compacted changes before the watch delivered them, so the store reloads.
+   * - `load-progress`: a load takes long, or such a load has finished.
    * - `full`, `writable`: etcd reached its quota, or has space again.
    * - `txn-limit-detected`: etcd rejected a batch, and probing found its limit of operations per transaction.
    * - `read-lease-changed`: this server acquired or released the read lease, the right to serve reads without a quorum.
@@ -35,6 +36,7 @@ export interface EtcdStoreEvent {
     | 'watch-lost'
     | 'watch-resumed'
     | 'watch-compacted'
+    | 'load-progress'
     | 'full'
     | 'writable'
     | 'txn-limit-detected'

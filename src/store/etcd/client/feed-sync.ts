@@ -1,10 +1,8 @@
-import { MusterError } from '../../../lib/errors.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { EtcdClient } from './etcd-client.js'
 import { noLeader } from './protocol/errors.js'
 import type { WatchFeed } from './watch-feed.js'
-import type { Keyspace } from './keyspace.js'
-import { methods } from './protocol/methods.js'
+import type { EtcdWatch } from './etcd-watch.js'
 
 /**
  * A revision's changes normally reach the watch within this many milliseconds of etcd's response. If they take longer,
@@ -18,18 +16,17 @@ const stuckAfterMs = 1000
 /**
  * Waits until the store's watch on etcd (the feed) has delivered everything up to a revision. etcd revisions also count
  * writes outside the store's key prefix, which produce no events. If the revision does not arrive, this writes a
- * marker: an empty put to the scratch key 'beat', whose event arrives after all earlier ones.
+ * marker.
  */
 export class FeedSync {
   readonly #client: EtcdClient
   readonly #feed: WatchFeed
-  readonly #keys: Keyspace
-  #pendingMarker: Promise<number> | undefined
+  readonly #watch: EtcdWatch
 
-  constructor(client: EtcdClient, feed: WatchFeed, keys: Keyspace) {
+  constructor(client: EtcdClient, feed: WatchFeed, watch: EtcdWatch) {
     this.#client = client
     this.#feed = feed
-    this.#keys = keys
+    this.#watch = watch
   }
 
   /**
@@ -49,36 +46,15 @@ export class FeedSync {
     const { received } = this.#feed
     if (
       received.revision >= revision
-      || (await this.#isReceivedWithin(revision, expectedDelayMs + this.#feed.catchUpRemainingMs))
+      || (await this.#isReceivedWithin(revision, expectedDelayMs + this.#watch.catchUpRemainingMs))
     )
       return
     const deadline = this.#client.clock.monotonic() + this.#client.holdTimeoutMs
     while (received.revision < revision) {
-      const markerRevision = await (this.#pendingMarker ??= this.#writeMarker().finally(() => {
-        this.#pendingMarker = undefined
-      }))
+      const markerRevision = await this.#watch.writeMarker()
       if (await this.#isReceivedWithin(Math.min(markerRevision, revision), stuckAfterMs)) continue
-      this.#feed.restart()
+      if (!this.#feed.isReloading) this.#watch.restart()
       if (this.#client.clock.monotonic() >= deadline) throw noLeader(new Error('lost the watch on the store'))
-    }
-  }
-
-  /** Writes the marker and resolves to its revision. */
-  async #writeMarker(): Promise<number> {
-    try {
-      const { header } = await this.#client.call(methods.txn, {
-        compare: [],
-        success: [{ requestPut: { key: this.#keys.internalKey('beat'), value: Buffer.alloc(0) } }],
-      })
-      return header.revision
-    } catch (error) {
-      if (!(error instanceof MusterError) || error.code !== 'STORE_FULL') throw error
-      // etcd is full, so there are no new writes. Two progress requests in a row ensure that all earlier events have
-      // arrived.
-      await this.#feed.requestProgress()
-      const progressRevision = await this.#feed.requestProgress()
-      this.#feed.advance(progressRevision)
-      return progressRevision
     }
   }
 

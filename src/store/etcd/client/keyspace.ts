@@ -20,13 +20,13 @@ export class Keyspace {
   readonly all: EtcdKeyRange
   /** User keys only. */
   readonly data: EtcdKeyRange
+  readonly prefixBytes: number
   readonly #prefix: string
-  readonly #prefixBytes: number
   readonly #rangeEnd: Buffer
 
   constructor(prefix: string) {
     this.#prefix = prefix
-    this.#prefixBytes = Buffer.byteLength(prefix)
+    this.prefixBytes = Buffer.byteLength(prefix)
     this.#rangeEnd = prefixRangeEnd(prefix)
     this.all = { key: prefix === '' ? unbounded : Buffer.from(prefix), rangeEnd: this.#rangeEnd }
     this.data = { key: this.#rangeStart(''), rangeEnd: this.#rangeEnd }
@@ -49,7 +49,7 @@ export class Keyspace {
 
   /** Strips the prefix from an etcd key. Returns undefined for an internal key. */
   userKey(bytes: Buffer): string | undefined {
-    return bytes[this.#prefixBytes] === 0 ? undefined : bytes.toString('utf8', this.#prefixBytes)
+    return bytes[this.prefixBytes] === 0 ? undefined : bytes.toString('utf8', this.prefixBytes)
   }
 
   /** Converts an etcd key-value pair to a store entry. */
@@ -63,7 +63,7 @@ export class Keyspace {
 }
 
 /** Returns the first key after all keys with this prefix. */
-function prefixRangeEnd(prefix: string): Buffer {
+export function prefixRangeEnd(prefix: string | Buffer): Buffer {
   const end = Buffer.from(prefix)
   for (let at = end.length - 1; at >= 0; at--) {
     const byte = end[at] ?? 0

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { systemClock, type Clock } from '../../../lib/async/clock.js'
+import { filtering, runInSlices } from '../../../lib/async/in-slices.js'
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 import type { MusterError } from '../../../lib/errors.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
@@ -29,7 +30,8 @@ import { FormatGuard } from './format.js'
 import { CommitBatcher } from './commit/commit-batcher.js'
 import { Keyspace } from './keyspace.js'
 import { EtcdLeases } from './leases.js'
-import { load } from './load.js'
+import { load, loadWithBacklog, type LoadDeps } from './load/load.js'
+import { currentRevision, EtcdWatch, type WatchBatch } from './etcd-watch.js'
 import { ReadLease } from './read-lease/read-lease.js'
 import type { ReadPeers } from './read-lease/types.js'
 import { FeedSync } from './feed-sync.js'
@@ -72,7 +74,7 @@ export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore
 
 /** The components created after the first load. */
 interface Components {
-  /** The store's one watch on etcd. */
+  /** Publishes the changes that the watch on etcd delivers. */
   readonly feed: WatchFeed
   /** Combines concurrent commits into one etcd transaction. */
   readonly batcher: CommitBatcher
@@ -90,6 +92,7 @@ class EtcdStore implements Store {
   readonly #admin: EtcdAdmin
   readonly #format: FormatGuard
   #components: Components | undefined
+  #watch: EtcdWatch | undefined
   #starting: Promise<Snapshot> | undefined
   #closing: Promise<void> | undefined
   readonly #waitingForStart = new Set<Promise<Components>>()
@@ -114,9 +117,8 @@ class EtcdStore implements Store {
     if (this.#closing !== undefined) throw storeClosed()
     if (this.#starting === undefined) return await this.#start()
     await this.#starting
-    if (local) return await load(this.#client, this.#keys, { local })
-    const snapshot = await load(this.#client, this.#keys, { holdTimeoutMs: Infinity })
-    await this.#components?.readLease?.waitUntilVisible(snapshot.revision)
+    const snapshot = await load(await this.#loadDeps(), { local })
+    if (!local) await this.#components?.readLease?.waitUntilVisible(snapshot.revision)
     return snapshot
   }
 
@@ -189,47 +191,74 @@ class EtcdStore implements Store {
     await this.#components?.batcher.close()
     await this.#components?.readLease?.close()
     this.#client.closed = true
+    this.#watch?.close()
     this.#components?.feed.close()
     this.#components?.leases.close()
     this.#client.channel.close()
     this.#admin.close()
   }
 
-  /** Runs the first load and starts the watch. */
   #start(): Promise<Snapshot> {
-    return (this.#starting ??= this.#format
-      .ensure()
-      .then(() => load(this.#client, this.#keys, { holdTimeoutMs: Infinity }))
-      .then(async snapshot => {
-        const byKey = await modifiedRevisions(snapshot)
-        // The watch does not report a format upgrade that happened during the load.
-        await this.#format.ensure()
-        const components = this.#createComponents({ revision: snapshot.revision, byKey })
-        await components.readLease?.loadRecord()
-        await components.readLease?.waitUntilVisible(snapshot.revision)
-        this.#components = components
-        // Keep no reference to the snapshot, so that its memory is freed after use.
-        this.#starting = Promise.resolve({ revision: snapshot.revision, entries: [] })
-        return snapshot
-      })
-      .catch((error: unknown) => {
-        this.#starting = undefined
-        throw error
-      }))
+    return (this.#starting ??= this.#firstLoad().catch((error: unknown) => {
+      this.#starting = undefined
+      throw error
+    }))
   }
 
-  #createComponents(loaded: ConstructorParameters<typeof WatchFeed>[2]): Components {
+  /** Starts the watch if necessary. It runs during every load, so that compactions cannot interrupt them. */
+  async #loadDeps(): Promise<LoadDeps> {
     const client = this.#client
     const keys = this.#keys
+    if (this.#watch === undefined) {
+      const after = await currentRevision(client, keys, { holdTimeoutMs: Infinity })
+      this.#watch = new EtcdWatch(client, keys, after, this.#options.silenceTimeout ?? 5000)
+    }
+    return { client, keys, watch: this.#watch }
+  }
+
+  async #firstLoad(): Promise<Snapshot> {
+    await this.#format.ensure()
+    const deps = await this.#loadDeps()
+    const backlog: WatchBatch[] = []
+    let onBatch = (batch: WatchBatch): void => void backlog.push(batch)
+    const unsubscribe = deps.watch.subscribe(batch => {
+      onBatch(batch)
+    })
+    try {
+      const snapshot = await loadWithBacklog(deps, backlog)
+      const byKey = await modifiedRevisions(snapshot)
+      // The feed does not report a format upgrade that happened during the load.
+      await this.#format.ensure()
+      const components = this.#createComponents(deps, { revision: snapshot.revision, byKey })
+      onBatch = components.feed.onBatch.bind(components.feed)
+      for (const batch of backlog.splice(0)) onBatch(batch)
+      await components.readLease?.loadRecord()
+      await components.readLease?.waitUntilVisible(snapshot.revision)
+      this.#components = components
+      // Keep no reference to the snapshot, so that its memory is freed after use.
+      this.#starting = Promise.resolve({ revision: snapshot.revision, entries: [] })
+      return snapshot
+    } catch (error) {
+      unsubscribe()
+      throw error
+    }
+  }
+
+  #createComponents(deps: LoadDeps, loaded: ConstructorParameters<typeof WatchFeed>[1]): Components {
+    const { client, keys, watch } = deps
     const { peers, instance = randomUUID() } = this.#options
     const readLease = peers && new ReadLease({ client, keys, peers, self: { instance, runId: randomUUID() } })
-    const feed = new WatchFeed(client, keys, loaded, {
+    const feed = new WatchFeed(deps, loaded, {
       history: this.#options.history,
-      silenceTimeoutMs: this.#options.silenceTimeout ?? 5000,
+      entriesAfter: async (after, at) => {
+        const { revision: loadedAt, entries } = await load(deps)
+        await feedSync.waitFor(loadedAt)
+        return await runInSlices(filtering(entries, ({ modified }) => modified > after && modified <= at))
+      },
       format: this.#format,
       readLease,
     })
-    const feedSync = new FeedSync(client, feed, keys)
+    const feedSync: FeedSync = new FeedSync(client, feed, watch)
     const fence = new Fence(client, keys, instance)
     readLease?.attach({
       published: feed.published,

@@ -66,6 +66,9 @@ export const isUncertain = (error: unknown): boolean => {
 export const isCompacted = (error: unknown): boolean =>
   codeOf(error) === grpcCode.outOfRange && detailsOf(error).includes('compacted')
 
+export const isFutureRevision = (error: unknown): boolean =>
+  codeOf(error) === grpcCode.outOfRange && detailsOf(error).includes('future revision')
+
 export const isLeaseNotFound = (error: unknown): boolean =>
   codeOf(error) === grpcCode.notFound && detailsOf(error).includes('lease not found')
 

@@ -24,7 +24,6 @@ export interface RangeRequest {
   readonly revision?: number
   readonly keysOnly?: boolean
   readonly countOnly?: boolean
-  readonly minModRevision?: number
   /** Serve from the member's local state without consulting the others. */
   readonly serializable?: boolean
 }
@@ -41,6 +40,8 @@ export interface RangeResponse {
   readonly header: ResponseHeader
   readonly kvs: readonly EtcdKeyValue[]
   readonly more: boolean
+  /** The number of keys in the range, regardless of the limit. */
+  readonly count: number
 }
 
 export interface PutRequest {

@@ -116,15 +116,17 @@ const readKeyValue: MessageDecoder<EtcdKeyValue> = reader => {
 export const readRange: MessageDecoder<RangeResponse> = reader => {
   let header = defaultHeader
   let more = false
+  let count = 0
   const kvs: EtcdKeyValue[] = []
   while (reader.more) {
     const tag = reader.tag()
     if (tag === bytes1) header = reader.message(readHeader)
     else if (tag === bytes2) kvs.push(reader.message(readKeyValue))
     else if (tag === varint3) more = reader.flag()
+    else if (tag === varint4) count = reader.integer()
     else reader.skip(tag)
   }
-  return { header, kvs, more }
+  return { header, kvs, more, count }
 }
 
 /** Reads only whether a nested transaction's conditions held. */

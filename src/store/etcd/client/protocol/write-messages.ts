@@ -36,7 +36,6 @@ export function encodeMessage<Request>(write: MessageEncoder<Request>, request: 
 export const writeEmpty: MessageEncoder<Empty> = () => undefined
 
 export const writeRange: MessageEncoder<RangeRequest> = (writer, request) => {
-  writer.integer(10, request.minModRevision)
   writer.flag(9, request.countOnly)
   writer.flag(8, request.keysOnly)
   writer.flag(7, request.serializable)

@@ -32,7 +32,6 @@ const range: fc.Arbitrary<RangeRequest> = fc.record(
     rangeEnd: bytes,
     limit: count,
     revision: count,
-    minModRevision: count,
     keysOnly: fc.boolean(),
     countOnly: fc.boolean(),
     serializable: fc.boolean(),
@@ -144,6 +143,7 @@ const rangeResponse: fc.Arbitrary<RangeResponse> = fc.record({
   header,
   kvs: fc.array(keyValue, { maxLength: 5 }),
   more: fc.boolean(),
+  count,
 })
 const txnResponse: fc.Arbitrary<TxnResponse> = fc.record({
   header,
