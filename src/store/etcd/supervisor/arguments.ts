@@ -110,7 +110,8 @@ export function initialArguments(
   const self = `${localName}=${url}`
   switch (start.how) {
     case 'restart':
-      return []
+      // If etcd fails to list its WAL, it would otherwise delete the WAL and start a new cluster.
+      return ['--initial-cluster-state=existing']
     case 'force-new-cluster':
       return ['--force-new-cluster']
     case 'bootstrap':

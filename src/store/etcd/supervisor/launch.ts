@@ -4,7 +4,7 @@ import { closeSync } from 'node:fs'
 import { MusterError } from '../../../lib/errors.js'
 import { databaseFile, etcdEnvironment, initialArguments, learnerArguments, baseArguments } from './arguments.js'
 import type { LaunchedProcess, ProcessExit } from './state-machine/runner.js'
-import { hasEtcdData, removeSocket } from './data/data-directory.js'
+import { hasEtcdData, removeSocket, retryBrokenSnapshots } from './data/data-directory.js'
 import { prepareDatabase } from './data/first-revision.js'
 import { storedLearners } from './data/read-database.js'
 import type { LockedDirectory } from './data/locked-directory.js'
@@ -52,6 +52,7 @@ export async function launchEtcd(
   await checkVersion(start, version)
   const { previousUrls, proxyPort } = await relocation.prepare()
   removeSocket(directory)
+  retryBrokenSnapshots(directory)
   if (start.how === 'force-new-cluster') await recoverWal(directory, version, log)
   lockedDirectory.logParser?.reset()
   const args = [

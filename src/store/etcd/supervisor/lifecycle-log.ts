@@ -72,7 +72,7 @@ function hintOf(error: unknown): string | undefined {
 /** Returns the error of the disk, if that is why etcd has exited or cannot start. */
 export function diskErrorOf(report: LifecycleReport): unknown {
   if (report.what === 'relaunch-failed') return isDiskFailure(report.error) ? report.error : undefined
-  if (report.what !== 'crashed' || report.cause.isDiskFailure !== true) return undefined
+  if (report.what !== 'crashed' || report.cause.machineFailure !== 'disk') return undefined
   const { reason, hint } = report.cause
   return new MusterError('ETCD_FAILED', reason, { ...(hint !== undefined && { hint }) })
 }

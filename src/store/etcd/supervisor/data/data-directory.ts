@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { MusterError } from '../../../../lib/errors.js'
+import { basename, join } from 'node:path'
+import { errorCode, MusterError } from '../../../../lib/errors.js'
 import { flushFolderSync } from '../../../../lib/fs/durable-files.js'
 import { dataFolder, socketName } from '../arguments.js'
 import { findEtcds } from '../etcd-processes.js'
@@ -11,13 +11,23 @@ import { removeMembersFile } from './member-file.js'
  * Inspects and discards the member data in the directory of a server's etcd process.
  */
 
-/** Whether an etcd directory holds a member's data. Like etcd, this checks for a write-ahead log. */
+/** Whether an etcd directory holds a member's data: a write-ahead log, or a folder for it that cannot be read. */
 export function hasEtcdData(directory: string): boolean {
   try {
     return readdirSync(join(dataFolder(directory), 'member', 'wal')).some(name => name.endsWith('.wal'))
-  } catch {
-    return false
+  } catch (error) {
+    return !['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '')
   }
+}
+
+/**
+ * etcd adds `.broken` to the name of a Raft snapshot that it fails to read, also for an I/O error, and then cannot
+ * start without it. This lets it try again. Call only while no etcd runs.
+ */
+export function retryBrokenSnapshots(directory: string): void {
+  const folder = join(dataFolder(directory), 'member', 'snap')
+  for (const name of existsSync(folder) ? readdirSync(folder) : [])
+    if (name.endsWith('.snap.broken')) renameSync(join(folder, name), join(folder, basename(name, '.broken')))
 }
 
 /** Moves the data to `former-<n>` and removes older such directories. */

@@ -1,6 +1,7 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import { endianness } from 'node:os'
 import { tryParseObject } from '../../../../lib/data/plain-data.js'
+import { isDiskFailure } from '../../../../lib/fs/failed-writes.js'
 import { agreedVersion } from '../version.js'
 import { fnv1a, leafHeader, pageFlags, pageHeader } from './seed-database.js'
 
@@ -24,22 +25,26 @@ export async function appliedIndex(file: string): Promise<number> {
 export const storedClusterVersion = async (file: string): Promise<string | undefined> =>
   agreedVersion((await readBucket(file, 'cluster')).get('clusterVersion')?.toString())
 
-/** Returns how many members a database lists as learners. */
+/**
+ * Returns how many members a database lists as learners. Rejects if the disk fails, which etcd would report as an
+ * invalid database.
+ */
 export async function storedLearners(file: string): Promise<number> {
-  const members = [...(await readBucket(file, 'members')).values()]
+  const members = [...(await readBucket(file, 'members', isDiskFailure)).values()]
   return members.filter(member => tryParseObject(member.toString())?.isLearner === true).length
 }
 
 type Entries = ReadonlyMap<string, Buffer>
 
-/** Reads a small bucket with ASCII keys. The result is empty if that fails. */
-async function readBucket(file: string, name: string): Promise<Entries> {
+/** Reads a small bucket with ASCII keys. The result is empty if that fails, unless `isFatal` selects the error. */
+async function readBucket(file: string, name: string, isFatal?: (error: unknown) => boolean): Promise<Entries> {
   if (endianness() !== 'LE') return new Map()
   let handle: FileHandle | undefined
   try {
     handle = await open(file)
     return (await findBucket(handle, name)) ?? new Map()
-  } catch {
+  } catch (error) {
+    if (isFatal?.(error) === true) throw error
     // etcd reports a missing or damaged database when it starts.
     return new Map()
   } finally {

@@ -14,8 +14,8 @@ export interface ExitCause {
   readonly kind: 'removed' | 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string | undefined
-  /** Set for a crash that a full, read-only or broken disk has caused. */
-  readonly isDiskFailure?: true
+  /** Set for a crash that the machine has caused: a full, read-only or broken disk, or a lack of resources. */
+  readonly machineFailure?: 'disk' | 'resources'
 }
 
 /**
@@ -33,7 +33,7 @@ interface ExitPattern {
   readonly kind: 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string
-  readonly isDiskFailure?: true
+  readonly machineFailure?: 'disk' | 'resources'
 }
 
 /** What etcd logs when it learns that its cluster has removed it. */
@@ -47,12 +47,14 @@ const removalPattern =
 export const indicatesRemoval = (line: EtcdLine): boolean =>
   /permanently removed from the cluster|failed to find local ID in cluster members/.test(lineText(line))
 
+const joinFailure = 'cannot fetch cluster info from peer urls'
+
 const diskFullPattern: ExitPattern = {
   regex: /no space left on device|disk quota exceeded/i,
   kind: 'crash',
   reason: 'the disk is full',
   hint: 'free up space on the disk of the data directory; etcd restarts automatically',
-  isDiskFailure: true,
+  machineFailure: 'disk',
 }
 
 const damagedPattern: ExitPattern = {
@@ -63,17 +65,36 @@ const damagedPattern: ExitPattern = {
   hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, continue with the servers whose data is intact by listing them in raft/peers.json. If there are none, move the "etcd" folder out of each data directory, create the empty file start-empty there, restart the servers and restore the latest snapshot with "muster snapshot restore"',
 }
 
-const brokenDiskCause = {
-  kind: 'crash',
-  reason: 'the disk is read-only or broken',
-  hint: 'check the kernel log for disk errors, and mount the file system read-write again; etcd restarts automatically',
-  isDiskFailure: true,
-} as const
+/** etcd reports these errors with the same messages as damage, such as "failed to read WAL". */
+const machinePatterns: readonly ExitPattern[] = [
+  diskFullPattern,
+  {
+    regex:
+      /read-only file system|input\/output error|remote I\/O error|stale (?:NFS )?file handle|transport endpoint is not connected|no such device|device not configured|no locks available/i,
+    kind: 'crash',
+    reason: 'the disk is read-only or broken',
+    hint: 'check the kernel log for disk errors, and mount the file system read-write again; etcd restarts automatically',
+    machineFailure: 'disk',
+  },
+  {
+    regex: /too many open files/i,
+    kind: 'crash',
+    reason: 'it cannot open more files',
+    hint: 'raise the limit of open files of the agent (LimitNOFILE) and restart it, or that of the machine (fs.file-max); etcd restarts automatically',
+    machineFailure: 'resources',
+  },
+  {
+    regex: /cannot allocate memory|out of memory|failed to reserve .*memory|pthread_create failed|newosproc/i,
+    kind: 'crash',
+    reason: 'it has run out of memory or threads',
+    hint: 'free up memory, or raise the limits of the agent (MemoryMax, LimitAS, TasksMax); etcd restarts automatically',
+    machineFailure: 'resources',
+  },
+]
 
 /** The first match wins, so a full disk is reported as the cause even if it also damaged a file. */
 const patterns: readonly ExitPattern[] = [
-  diskFullPattern,
-  { regex: /read-only file system/i, ...brokenDiskCause },
+  ...machinePatterns,
   {
     regex: /bind: address already in use/,
     kind: 'crash',
@@ -113,13 +134,37 @@ const patterns: readonly ExitPattern[] = [
     hint: 'it must join the cluster again',
   },
   {
-    regex: /cannot fetch cluster info from peer urls/,
+    regex: new RegExp(joinFailure),
     kind: 'crash',
     reason: 'no member of the cluster responds',
     hint: 'check that port 8300 (ports.server) is open between the servers',
   },
-  { regex: /input\/output error/, ...brokenDiskCause },
 ]
+
+const killedPattern: Omit<ExitPattern, 'regex'> = {
+  kind: 'crash',
+  reason: 'it was killed, possibly for lack of memory',
+  hint: 'check the kernel log for the OOM killer; etcd restarts automatically',
+  machineFailure: 'resources',
+}
+
+/**
+ * Whether damage may be a failed read. bbolt reports one as an invalid database, or gets SIGBUS from its memory map, as
+ * it does for a truncated file.
+ */
+export const mayBeReadError = (lines: readonly EtcdLine[]): boolean =>
+  lines.some(line => /invalid database|\[signal SIGBUS/.test(lineText(line)))
+
+export const unreadableCause: ExitCause = {
+  kind: 'crash',
+  reason: 'it cannot read its database',
+  hint: 'check the kernel log for disk errors; etcd restarts automatically',
+  machineFailure: 'disk',
+}
+
+/** Whether etcd tried to join a cluster, which on a restart means that it has failed to list its WAL. */
+export const failedToJoin = (lines: readonly EtcdLine[]): boolean =>
+  lines.some(line => lineText(line).includes(joinFailure))
 
 const maxErrorLines = 5
 
@@ -154,11 +199,14 @@ export function explainExit(
   const matched =
     patterns.find(({ regex }) => fatalLines.some(text => regex.test(text)))
     ?? (crashedInStorage(lines) ? damagedPattern : undefined)
-  const pattern = signal === 'SIGKILL' || code === 0 ? undefined : matched
+  // etcd only warns about a file that it cannot read or repair, and then exits because that data is missing.
+  const warnedOf = machinePatterns.find(({ regex }) => texts.some(text => regex.test(text)))
+  const found = matched === damagedPattern ? (warnedOf ?? matched) : matched
+  const pattern = signal === 'SIGKILL' ? killedPattern : code === 0 ? undefined : found
   // On a full disk etcd cannot write its own error message.
   const loggedNoError = code !== undefined && code !== 0 && pattern === undefined && last === undefined
   const match = isDiskFull && (pattern?.kind === 'damaged' || loggedNoError) ? diskFullPattern : pattern
   if (match === undefined) return { kind: 'crash', reason: `${exitText}${detail}`, hint: undefined }
-  const { kind, reason, hint, isDiskFailure } = match
-  return { kind, reason: `${reason} (${exitText}${detail})`, hint, ...(isDiskFailure && { isDiskFailure }) }
+  const { kind, reason, hint, machineFailure } = match
+  return { kind, reason: `${reason} (${exitText}${detail})`, hint, ...(machineFailure && { machineFailure }) }
 }

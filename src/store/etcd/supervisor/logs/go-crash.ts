@@ -5,7 +5,7 @@ import type { EtcdLine } from './log-line.js'
  * after a fatal error also the stacks of all other goroutines.
  */
 
-export const startsCrashReport = ({ message }: EtcdLine): boolean => /^(panic|fatal error):/.test(message)
+export const startsCrashReport = ({ message }: EtcdLine): boolean => /^(panic|fatal error|runtime\/cgo):/.test(message)
 
 /** The errors that damaged bytes can cause. A lack of memory or of threads can strike any code. */
 const dataErrors = /^panic:|^fatal error: (?:fault|unexpected signal|stack overflow)/

@@ -51,7 +51,7 @@ export function parseLine(text: string): EtcdLine {
   const record = tryParseObject(text)
   if (record === undefined) {
     return {
-      level: /^(panic|fatal error):/.test(text) ? 'error' : 'debug',
+      level: /^(panic|fatal error|runtime\/cgo):/.test(text) ? 'error' : 'debug',
       // bbolt's panics quote damaged keys, which can extend into the stored values.
       message: text.replace(/\(hex\)[0-9a-f]+/g, '(hidden)').slice(0, maxFieldLength),
       fields: {},

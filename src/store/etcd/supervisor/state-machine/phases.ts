@@ -83,12 +83,15 @@ export interface SupervisorState {
   readonly lastProbeId: number
   /** Whether the disk was full when etcd last exited. */
   readonly wasDiskFull: boolean
+  /** Whether the last exit was caused either by damage or by a failed read. */
+  readonly wasUnreadable: boolean
 }
 
 export const initialState: SupervisorState = {
   phase: { kind: 'stopped', isDamaged: false },
   lastProbeId: 0,
   wasDiskFull: false,
+  wasUnreadable: false,
 }
 
 /** Returns the state that callers see in a phase. */

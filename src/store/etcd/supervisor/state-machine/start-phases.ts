@@ -1,6 +1,7 @@
 import { errorCode } from '../../../../lib/errors.js'
 import { isDiskFailure } from '../../../../lib/fs/failed-writes.js'
 import type { FoundEtcd } from '../etcd-processes.js'
+import { unreadableCause } from '../logs/exit-cause.js'
 import type { EtcdStart } from '../types.js'
 import type { LifecycleReport } from './actions.js'
 import { causeOfExit } from './causes.js'
@@ -115,7 +116,10 @@ export const booting: PhaseHandlers<'booting'> = {
   'timer': current => probe(current, current.phase, { about: 'booting', child: current.phase.child }),
   'exited': (current, exit) => {
     const { cause, state } = causeOfExit(current, exit)
-    if (current.phase.isRestart && cause.isDiskFailure === true)
+    const { isRestart } = current.phase
+    // The start stays pending, so that it fails if the second attempt confirms damage.
+    if (isRestart && cause === unreadableCause) return stopLeftoversThenLaunch(state, { how: 'restart' }, [])
+    if (isRestart && cause.machineFailure !== undefined)
       return awaitDisk(state, { what: 'crashed', cause, lines: exit.lines, delayMs: diskRetryMs })
     return failStart(state, { why: 'exited', cause })
   },
@@ -128,7 +132,7 @@ export const awaitingDisk: PhaseHandlers<'awaiting-disk'> = {
   stop: current => toStopped(current),
 }
 
-/** Lets the agent run without its etcd, as it does when the disk fails later. */
+/** Lets the agent run without its etcd, as it does when the disk or another resource fails later. */
 const awaitDisk = (current: SupervisorState, report: LifecycleReport): SupervisorTransition =>
   moveTo(
     current,
