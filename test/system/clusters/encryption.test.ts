@@ -60,7 +60,7 @@ const serverOnlyMethods = [
   ...['changes/inventory', 'changes/read', 'fleet/reports'],
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate', 'node/protected'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
-  ...['servers/check-ports', 'servers/compare-log'],
+  ...['servers/check-ports', 'servers/compare-hashes', 'servers/compare-log'],
   ...['enter', 'entering', 'gone', 'hash', 'health', 'meant', 'members', 'move-leader'].map(name => `servers/${name}`),
   ...['promise', 'readdress', 'recovery', 'remove', 'secure', 'security', 'status'].map(name => `servers/${name}`),
   ...['session/renew', 'wan/hello', 'wan/leave', 'wan/ping', 'wan/query'],
