@@ -49,7 +49,9 @@ export function storeFilesError(directory: string): string | undefined {
   }
   if (data === undefined)
     return lock === undefined ? undefined : 'data.mdb is missing, and lock.mdb shows that it existed'
-  return data.size === 0 ? 'data.mdb is empty (0 bytes)' : undefined
+  // Every data file begins with two meta pages.
+  if (data.size >= 2 * pageSize) return undefined
+  return `data.mdb is ${data.size === 0 ? 'empty' : 'truncated'} (${data.size} bytes)`
 }
 
 export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))

@@ -40,7 +40,7 @@ t.test('an agent with a damaged data directory fails to start and reports the da
       () => {
         fs.truncateSync(at('store/data.mdb'), 4096)
       },
-      /^==> the store in \S+ is damaged: MDB_INVALID/,
+      /^==> the store in \S+ is damaged: data\.mdb is truncated \(4096 bytes\)/,
     ],
     [
       () => {
@@ -103,8 +103,7 @@ t.test('an agent with a damaged data directory fails to start and reports the da
   await until('the skip is logged', () => /skipped an unreadable persisted entry.*a pipe/.test(again.output()))
   await again.stop()
   fs.rmSync(at('store'), { recursive: true })
-  const empty = await agent.restart()
-  await until('the warning is logged', () => /\[WARN\].*has no store: the catalog starts empty/.test(empty.output()))
+  await t.rejects(agent.restart(), /this server has had data, but \S+ has no catalog/)
 })
 
 t.test('writes are rejected while the data directory is missing, and succeed again once it is back', async t => {
