@@ -17,6 +17,8 @@ export interface Operation {
   readonly waits?: true
   /** Whether agents may serve the instances of the snapshot until the step has settled. */
   readonly servesSnapshot?: true
+  /** Whether all servers leave, so that the other datacenter does not know theirs until one is back. */
+  readonly leavesFederation?: true
   /** Returns all lists of arguments that are possible in this state. */
   choices(model: Model): readonly (readonly string[])[]
   /** Changes the model. An operation that must change nothing omits it. */

@@ -56,6 +56,14 @@ void t.test('an interrupted machine may fail to answer, but may not give a wrong
   t.match(violations(['base@m6:80']), 'removed base@m6:80')
 })
 
+void t.test('the other datacenter may find nothing while all servers have left, but nothing wrong', async t => {
+  const violations = (host: string, result: string[]) =>
+    lookupViolations(planSteps(['leave-all m1 starts-last'], first), host, [{ name: 'base', time: 0, result }]).join()
+  t.equal(violations('r1', []), '')
+  t.match(violations('r1', ['base@m4:80']), 'lost the healthy base@m5:80')
+  t.match(violations('m5', []), 'lost the healthy base@m4:80')
+})
+
 void t.test('only a client agent that loses power with all servers may serve a recent state', async t => {
   const result = ['m1', 'm2', 'm3', 'm4', 'm5'].map(host => `base@${host}:80`)
   const violations = (line: string, host = 'm5') => {

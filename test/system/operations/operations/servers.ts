@@ -74,6 +74,7 @@ export const serverOperations: readonly Operation[] = [
     // The server that leaves last has the data. It is started before or after the others.
     name: 'leave-all',
     weight: 2,
+    leavesFederation: true,
     waits: true,
     choices: model => combinations(hostsOf(servers(model)), ['starts-first', 'starts-last']),
     apply: model => {

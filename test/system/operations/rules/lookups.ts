@@ -44,6 +44,8 @@ export function lookupViolations(
   )
   const allowed = new Set([...healthy.flat(), ...edited].map(one => one.label))
 
+  const mayBeUnknown = isRemote(host) && steps.some(({ operation }) => operation.leavesFederation)
+
   const times = new Map<string, number[]>()
   for (const { name, time, result } of lookups) {
     const add = (text: string) => times.set(text, [...(times.get(text) ?? []), time])
@@ -51,6 +53,7 @@ export function lookupViolations(
       if (!mayFail) add(`failed with "${result.message}"`)
       continue
     }
+    if (mayBeUnknown && result.length === 0) continue
     for (const one of required)
       if (one.name === name && !result.includes(one.label)) add(`lost the healthy ${one.label}`)
     for (const label of result) if (!allowed.has(label)) add(`returned the unhealthy or removed ${label}`)
