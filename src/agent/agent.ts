@@ -52,6 +52,7 @@ export class Agent implements AgentApi {
   readonly #reloadListeners: ((report: ReloadReport, scope: ReloadScope) => void)[] = []
   readonly #overrideListeners: (() => void)[] = []
   readonly #leaveListeners: (() => void)[] = []
+  #leaving: Promise<void> | undefined
   #isSettled = false
   #phase: Phase = 'starting'
 
@@ -315,7 +316,11 @@ export class Agent implements AgentApi {
   }
 
   /** Leaves the cluster. If that fails, the agent keeps running and the promise rejects. */
-  async leave(): Promise<void> {
+  leave(): Promise<void> {
+    return (this.#leaving ??= this.#leave())
+  }
+
+  async #leave(): Promise<void> {
     const before = this.#phase
     this.#phase = 'leaving'
     for (const listener of this.#leaveListeners) listener()
@@ -325,6 +330,7 @@ export class Agent implements AgentApi {
       await this.#deps.membership.leave()
     } catch (error) {
       this.#phase = before
+      this.#leaving = undefined
       this.#components.sync.resume()
       throw error
     }

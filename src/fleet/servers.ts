@@ -26,7 +26,8 @@ export function serversStatus(facts: FleetFacts, authorizer: AclAuthorizer): Ser
   return {
     Total: servers.size,
     Healthy: servers.size - unhealthy.size,
-    FailureTolerance: voters.filter(id => !unhealthy.has(id)).length - quorum,
+    // A server with damaged data still votes.
+    FailureTolerance: voters.filter(id => [undefined, 'damaged'].includes(unhealthy.get(id)?.Status)).length - quorum,
     Unhealthy: [...unhealthy.values()],
   }
 }

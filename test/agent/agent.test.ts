@@ -289,7 +289,7 @@ t.test('an agent that leaves removes its node from the catalog, and continues to
   t.strictSame(agent.readiness(), { ready: true })
   const leave = membership.leave.bind(membership)
   membership.leave = () => Promise.reject(new Error('no leader'))
-  await t.rejects(agent.leave(), { message: 'no leader' })
+  await Promise.all([agent.leave(), agent.leave()].map(leaving => t.rejects(leaving, { message: 'no leader' })))
   t.equal(stopped.requested, false)
   t.strictSame(agent.readiness(), { ready: true }, 'the agent is still ready')
   await agent.registerService(api(service('late')))

@@ -64,7 +64,10 @@ export function withWan(membership: ClusterMembership, wan: Wan): Membership {
     },
     leave: async () => {
       await wan.leave()
-      await membership.leave()
+      await membership.leave().catch((error: unknown) => {
+        wan.resume()
+        throw error
+      })
     },
   })
 }

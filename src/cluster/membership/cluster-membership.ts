@@ -56,6 +56,7 @@ export class ClusterMembership implements Membership {
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   #startedAt = 0
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
+  #isClosed = false
 
   constructor(options: MembershipOptions) {
     const { catalog, stalls, clock, random, log, reconnectTimeout, formation } = options
@@ -234,9 +235,18 @@ export class ClusterMembership implements Membership {
     await this.#localHeartbeat.close()
     if (this.conflict !== undefined) return
     this.#leaderTasks.close()
-    if (this.#catalog.loaded || formation === undefined) await this.#departures.removeSelf()
-    this.#status = 'left'
-    await formation?.leave()
+    try {
+      if (this.#catalog.loaded || formation === undefined) await this.#departures.removeSelf()
+      this.#status = 'left'
+      await formation?.leave()
+    } catch (error) {
+      if (this.#isClosed) throw error
+      // The next heartbeat makes this server a member again.
+      this.#status = 'alive'
+      this.#localHeartbeat.start()
+      this.#leaderTasks.start()
+      throw error
+    }
   }
 
   /** Stops this server's heartbeats. It stays alive for `grace`, and is marked as failed if it is not back by then. */
@@ -248,6 +258,7 @@ export class ClusterMembership implements Membership {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     this.#leaderTasks.close()
     this.#heartbeats.close()
     this.#catalog.forwardRenewals(undefined)

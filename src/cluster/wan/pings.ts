@@ -43,7 +43,7 @@ export class Pings {
   readonly #deps: PingsDeps
   readonly #inFlight = new Map<string, Promise<void>>()
   readonly #requested = new Set<KnownServer>()
-  readonly #closed = closingController()
+  #closed = closingController()
   #timer: Timer | undefined
 
   constructor(deps: PingsDeps) {
@@ -51,10 +51,10 @@ export class Pings {
   }
 
   start(): void {
-    if (this.#closed.signal.aborted) return
+    if (this.#closed.signal.aborted) this.#closed = closingController()
     this.#timer = this.#deps.clock.after(tickMs, () => {
-      this.#tick()
       this.start()
+      this.#tick()
     })
   }
 

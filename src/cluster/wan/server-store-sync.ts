@@ -44,6 +44,7 @@ export class ServerStoreSync {
 
   /** Loads the stored records into `known`, now and after each change. */
   start(): void {
+    this.#closed = false
     this.#read()
     this.#subscription = this.#deps.store.watch(() => {
       this.#read()

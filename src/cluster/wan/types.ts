@@ -96,5 +96,7 @@ export interface Wan {
   forceLeave(name: string, prune: boolean): Promise<boolean>
   /** Notifies all servers that this one is leaving. */
   leave(): Promise<void>
+  /** Undoes `leave`. The other servers learn of it from the next ping. */
+  resume(): void
   close(): void
 }

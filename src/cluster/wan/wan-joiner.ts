@@ -30,6 +30,7 @@ export class WanJoiner {
 
   /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
   start(): void {
+    this.#closed = false
     const {
       options: { startJoin, retryJoin, autoJoin },
       log,

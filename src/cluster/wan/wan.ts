@@ -47,6 +47,7 @@ class WanNode implements Wan {
   #timer: Timer | undefined
   #exchangedAt = -Infinity
   #leaving = false
+  #isClosed = false
 
   constructor(options: WanOptions) {
     const { catalog, client, clock, serverStore, log, random, reconnectTimeout, server } = options
@@ -134,7 +135,7 @@ class WanNode implements Wan {
   }
 
   start(): void {
-    if (this.#options.self().ports.wan === 0) return
+    if (this.#options.self().ports.wan === 0 || this.#isClosed) return
     this.#storeSync.start()
     this.#maintain()
     this.#pings.start()
@@ -240,7 +241,14 @@ class WanNode implements Wan {
     this.#storeSync.close()
   }
 
+  resume(): void {
+    if (!this.#leaving) return
+    this.#leaving = false
+    this.start()
+  }
+
   close(): void {
+    this.#isClosed = true
     this.#joiner.close()
     this.#storeSync.close()
     this.#routes.close()

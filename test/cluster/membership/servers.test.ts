@@ -148,6 +148,21 @@ void t.test('a server that leaves rejects membership RPCs, and another deregiste
   t.equal(s2.membership.isTaskLeader, true)
 })
 
+void t.test('a server whose leave fails goes on with its heartbeats and its leader tasks', async t => {
+  const { s1, s2, fake } = await twoServers(t)
+  const execute = s1.catalog.execute.bind(s1.catalog)
+  s1.catalog.execute = async (...args) => {
+    s1.catalog.execute = execute
+    await execute(...args)
+    throw new Error('timed out')
+  }
+  await Promise.all([t.rejects(s1.membership.leave(), /timed out/), pass(fake, 60_000)])
+  for (const { membership } of [s1, s2]) t.strictSame(memberStatuses(membership), ['s1 alive', 's2 alive'])
+  await s2.stop()
+  await pass(fake, 30_000)
+  t.strictSame(memberStatuses(s1.membership), ['s1 alive', 's2 failed'])
+})
+
 void t.test('when servers share an external etcd, a join succeeds only for addresses of existing members', async t => {
   const { s1, s2, network } = await twoServers(t)
   t.equal(await s1.membership.join(['127.0.0.1', '127.0.0.2:8301'], false), 2)

@@ -212,6 +212,20 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
   t.ok(memberStatuses(e2).includes('w1.west alive'))
 })
 
+void t.test('a WAN server that resumes after a leave is a member again', async t => {
+  const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
+  const e1 = await east.start('e1')
+  const w1 = await west.start('w1')
+  await w1.wan.join([e1.address])
+  await w1.wan.leave()
+  await waitForMembers(e1, 'e1.east alive', 'w1.west left')
+  w1.wan.resume()
+  for (const server of [e1, w1]) await waitForMembers(server, ...alive('e1.east', 'w1.west'))
+  await (await east.start('e2')).wan.join([w1.address])
+  await until('w1 persists the new server', () => w1.catalog.wanServers.all().length === 2)
+  t.strictSame(w1.wan.datacenters(), ['west', 'east'])
+})
+
 void t.test('a ping that arrives after the leave of its sender does not make that server a member again', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const e1 = await east.start('e1')

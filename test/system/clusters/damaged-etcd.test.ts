@@ -88,6 +88,20 @@ void t.test('a secured cluster finds and replaces the damaged etcd data of a ser
     await second.start()
   })
 
+  await t.test('the last server with undamaged data cannot leave, and stays a member', async t => {
+    await until('s2 leaves', async () => !second.running || (await asOperator(second, 'leave')).code === 0)
+    await until('s2 has exited', () => !second.running)
+    t.match(await asOperator(third, 'leave'), { code: 1, err: /no other server to lead[^]*etcd-data-differs/ })
+    await until('s3 is a member again', async () => /s3 .* alive/.test((await asOperator(first, 'members')).out))
+    await until('s3 is in the WAN again', async () =>
+      /s3.dc1 .* alive/.test((await asOperator(third, 'members', '-wan')).out),
+    )
+    t.match(await asOperator(third, 'status'), { out: /1 of 2 is healthy; one more failure stops writes/ })
+    await second.start()
+    t.match(await asOperator(second, 'join', `${third.address}`), { code: 0 })
+    await until('s2 votes', async () => (await read<string[]>(third, '/v1/status/peers')).length === 3)
+  })
+
   await t.test('the remedy works on the damaged server, and ends the problem on every server', async t => {
     const [, flag = ''] = /"muster operator raft remove-peer (\S+)"/.exec((await untilDifference(second)).Remedy) ?? []
     t.match(await asOperator(first, 'operator raft remove-peer', flag), { code: 0 })

@@ -235,7 +235,9 @@ export class RaftOperator implements ClusterOperator {
     if (target === undefined)
       throw new MusterError('CLUSTER_LAST_SERVER', 'there is no other server to lead', {
         status: 409,
-        hint: 'add another server first',
+        hint: voters.some(({ name }) => isDamaged(name))
+          ? 'follow the remedy of the problem etcd-data-differs first'
+          : 'add another server first',
       })
     return target.name
   }

@@ -21,7 +21,7 @@ const isOutage = (error: unknown): boolean => error instanceof MusterError && er
 /** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
 export class LocalHeartbeat {
   readonly #deps: LocalHeartbeatDeps
-  readonly #closed = closingController()
+  #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   #lastError = ''
   #rejection: JoinFailure | undefined
@@ -47,7 +47,9 @@ export class LocalHeartbeat {
     return this.#rejection
   }
 
+  /** Also resumes after `close`. */
   start(): void {
+    this.#closed = closingController()
     this.#running = this.#run()
   }
 
