@@ -5,4 +5,8 @@ export const emptyStartFile = (dataDir: string): string => resolve(dataDir, 'sta
 
 /** The remedy of last resort for lost data. */
 export const emptyStartSteps = (dataDir: string): string =>
-  `create the empty file ${emptyStartFile(dataDir)}, start the agent again, and restore the latest snapshot with "muster snapshot restore FILE"`
+  `create the empty file ${emptyStartFile(dataDir)}, start the agent again, and restore the last snapshot from before the loss with "muster snapshot restore FILE"`
+
+/** The same for a cluster. A server that has only ever joined cannot start one. */
+export const emptyClusterSteps = (dataDir: string): string =>
+  `if no server has the data, go to the server that started the cluster, or to as many servers as bootstrap_expect names, and there: stop the agent, ${emptyStartSteps(dataDir)}`

@@ -6,7 +6,7 @@ import { MusterError } from '../../lib/errors.js'
 import { removeFileSync } from '../../lib/fs/durable-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { hasEtcdData } from '../../store/etcd/supervisor/index.js'
-import { emptyStartFile, emptyStartSteps } from '../../store/index.js'
+import { emptyClusterSteps, emptyStartFile, emptyStartSteps } from '../../store/index.js'
 import { storedDataOf } from './role-file.js'
 
 /** What a server remembers of its cluster. A new cluster must inherit none of it. */
@@ -23,7 +23,7 @@ export function guardEmptyStart({ engine, dataDir, cluster }: Settings, log: Log
     if (!hasEtcdData(path.join(dataDir, 'etcd')))
       for (const name of clusterFiles) removeFileSync(path.join(dataDir, name))
     removeFileSync(emptyStartFile(dataDir))
-    if (stored === 'none') log.warn('starting with an empty catalog, as requested by start-empty')
+    if (stored === 'none') log.warn('starting without the previous data, as requested by start-empty')
     else log.warn('deleted start-empty; the catalog that is in the data directory is retained')
     return
   }
@@ -39,6 +39,6 @@ export function guardEmptyStart({ engine, dataDir, cluster }: Settings, log: Log
     )
   openFormationRecord(dataDir).set({ cluster: undefined, removed: true, bootstrap: {} })
   log.warn('this server has had data but has none now, so it only joins a cluster that exists', {
-    remedy: `if no other server has the data, stop the agent, ${emptyStartSteps(dataDir)}`,
+    remedy: emptyClusterSteps(dataDir),
   })
 }

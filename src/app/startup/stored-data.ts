@@ -24,11 +24,15 @@ export const singleServerMark = { file: 'change-log-start', text: 'single-server
  * @param wasClient whether the agent last ran as a client agent, which has no catalog to lose
  */
 export function findStoredData(dataDir: string, wasClient: boolean): StoredData {
-  const has = (...parts: readonly string[]): boolean => fs.existsSync(path.join(dataDir, ...parts))
+  const stored = locateCatalog(dataDir, wasClient)
+  return stored !== 'here' && fs.existsSync(emptyStartFile(dataDir)) ? 'none' : stored
+}
+
+function locateCatalog(dataDir: string, wasClient: boolean): StoredData {
+  const has = (...parts: readonly string[]): boolean => mayExist(path.join(dataDir, ...parts))
   if (hasEtcdData(path.join(dataDir, 'etcd'))) return 'here'
   // The store itself reports a lock file without a data file as damage.
   const hasStore = has(storeFolder, 'data.mdb') || has(storeFolder, 'lock.mdb')
-  if (fs.existsSync(emptyStartFile(dataDir))) return hasStore ? 'here' : 'none'
 
   // A store that is left from before the server joined a cluster does not have the cluster's data.
   if (hasStore && tryReadFile(path.join(dataDir, singleServerMark.file))?.trim() === singleServerMark.text)
@@ -43,6 +47,15 @@ export function findStoredData(dataDir: string, wasClient: boolean): StoredData 
   // A server that still waits for its first cluster has written the remaining files too.
   if (record !== undefined) return 'none'
   return has('changes') || (has('format.json') && !has('enrollment.json')) ? 'lost' : 'none'
+}
+
+/** A file that cannot be examined, such as in a directory of another user, is not lost. */
+function mayExist(file: string): boolean {
+  try {
+    return fs.statSync(file, { throwIfNoEntry: false }) !== undefined
+  } catch {
+    return true
+  }
 }
 
 /** Returns undefined if the record is missing or unreadable. A server that needs it reports that later. */

@@ -224,5 +224,5 @@ function dropDamaged(
     for (const key of damaged) void database.remove(key)
   })
   rmSync(dropDamagedFile(directory))
-  onRecordsDropped?.(damaged.map(recordName))
+  if (first !== undefined) onRecordsDropped?.(damaged.map(recordName))
 }

@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
 import { findStoredData } from '../../../src/app/startup/stored-data.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
@@ -46,6 +48,11 @@ const cases = [
   ['a server that has left', { ...started, ...store, ...record({ left: true, removed: true }) }, 'in-cluster'],
   ['a server that has left under 0.8.0', { ...started, ...record({ left: true, previousCluster: 'c' }) }, 'in-cluster'],
   ['a voter without etcd that may start empty', { ...voter, 'start-empty': '' }, 'none'],
+  [
+    'a voter that may start empty, with the store from before it joined',
+    { ...voter, ...store, 'change-log-start': '17\n', 'start-empty': '' },
+    'none',
+  ],
   ['a single server with both its store and the consent', { ...store, 'start-empty': '' }, 'here'],
 ] as const
 
@@ -53,4 +60,8 @@ void t.test('the data directory shows whether a server has had data, and where t
   for (const [name, files, expected] of cases)
     t.equal(findStoredData(temporaryDirectory(t, files), false), expected, name)
   t.equal(findStoredData(temporaryDirectory(t, started), true), 'none', 'a client agent that becomes a server')
+
+  const unreadable = temporaryDirectory(t, started)
+  fs.symlinkSync('store', path.join(unreadable, 'store'))
+  t.equal(findStoredData(unreadable, false), 'here', 'a store that cannot be read is not lost')
 })

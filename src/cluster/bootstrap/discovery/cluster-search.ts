@@ -1,5 +1,5 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
-import { emptyStartFile, emptyStartSteps } from '../../../store/index.js'
+import { emptyClusterSteps, emptyStartFile } from '../../../store/index.js'
 import { lanAddress } from '../../addresses.js'
 import { quorum } from '../autopilot/health-rules.js'
 import {
@@ -57,7 +57,7 @@ export class ClusterSearch {
   get rejoinHint(): string | undefined {
     const { record, files } = this.#context
     if (record.data.removed !== true) return undefined
-    return `start a server that has the data, and if this one does not find it, run "muster join ADDRESS" here. If no server has the data, stop the agent, ${emptyStartSteps(files.path(''))}`
+    return `start a server that has the data, and if this one does not find it, run "muster join ADDRESS" here; ${emptyClusterSteps(files.path(''))}`
   }
 
   reportConflict(error: MusterError): void {

@@ -62,7 +62,7 @@ const damagedPattern: ExitPattern = {
     /crc mismatch|cannot use none as id|failed to read WAL|failed to (?:recover|find|load).*snapshot|snapshot.*(?:corrupt|missing)|invalid database|page .* already freed|freelist|unexpected EOF|walpb:|wal: |snap: |tocommit\(\d+\) is out of range|freepages: failed to get all|assertion failed: page|failed to open database: (?:checksum error|version mismatch|file size too small)|failed to unmarshal (?:mvccpb|lease)|range failed to find revision pair/i,
   kind: 'damaged',
   reason: 'its data is damaged',
-  hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, continue with the servers whose data is intact by listing them in raft/peers.json. If there are none, move the "etcd" folder out of each data directory, create the empty file start-empty there, restart the servers and restore the latest snapshot with "muster snapshot restore"',
+  hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, continue with the servers whose data is intact by listing them in raft/peers.json. If there are none, move the "etcd" folder out of each data directory, create the empty file start-empty there, restart the servers and restore the last snapshot from before the damage with "muster snapshot restore"',
 }
 
 /** etcd reports these errors with the same messages as damage, such as "failed to read WAL". */
