@@ -94,9 +94,9 @@ export interface CatalogWrites {
   renewSession(id: string): Promise<Session | undefined>
   /**
    * Takes a snapshot (see `saved-state.ts`) at one revision that includes all writes acknowledged before the call. With
-   * `stale`, uses this server's state and works without a leader.
+   * `stale`, uses this server's state and works without a leader. With `isBackup`, rejects an incomplete restore.
    */
-  save(options?: { readonly stale?: boolean }): Promise<Snapshot>
+  save(options?: { readonly stale?: boolean; readonly isBackup?: boolean }): Promise<Snapshot>
   /**
    * Restores a snapshot by writing the difference, and resolves to notes for the operator. A large state takes several
    * transactions, during which readers see a mix of old and new. Only a server without other members adopts the

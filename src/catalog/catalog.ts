@@ -210,9 +210,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
     }))
   }
 
-  async save({ stale = false }: { readonly stale?: boolean } = {}): Promise<Snapshot> {
+  async save({ stale = false, isBackup = false } = {}): Promise<Snapshot> {
     if (!stale) await this.barrier()
-    return runInSlices(savedPart(await (await this.#opened()).load({ local: stale })))
+    const stored = await (await this.#opened()).load({ local: stale })
+    return runInSlices(savedPart(stored, isBackup))
   }
 
   async restore(entries: readonly SavedEntry[], options: RestoreOptions = {}): Promise<readonly string[]> {

@@ -1,9 +1,10 @@
 import { filtering, visiting, type Work } from '../lib/async/in-slices.js'
+import { MusterError } from '../lib/errors.js'
 import { sameName } from '../lib/text/same-name.js'
 import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
-import { awaitedNodeKey, clusterIdKey, historyKey, nodeKey, tableOf } from './keys.js'
+import { awaitedNodeKey, clusterIdKey, historyKey, incompleteRestoreKey, nodeKey, tableOf } from './keys.js'
 import { encodeAwaitedNode } from './members/awaited-node.js'
 import { decodeMember } from './members/member-codec.js'
 
@@ -62,10 +63,16 @@ export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
 /**
  * Filters a store's contents down to the snapshot tables. Each client agent is saved as an awaited node, because a
  * restore needs its port.
+ * @throws MusterError SNAPSHOT_MIXED for a backup of a state that a restore has replaced only in part
  */
-export function* savedPart({ revision, entries }: Snapshot): Work<Snapshot> {
+export function* savedPart({ revision, entries }: Snapshot, isBackup = false): Work<Snapshot> {
   const saved = new Map<string, StoreEntry>()
   yield* visiting(entries, stored => {
+    if (isBackup && stored.key === incompleteRestoreKey)
+      throw new MusterError('SNAPSHOT_MIXED', 'cannot save a snapshot, because a restore has not finished', {
+        status: 409,
+        hint: 'try again when it is done; if it was interrupted, "muster doctor" on a server prints the remedy',
+      })
     const entry = isSaved(stored.key) ? stored : asAwaitedNode(stored)
     if (entry !== undefined) saved.set(entry.key, entry)
   })

@@ -33,7 +33,7 @@ export function openSnapshots(
           mayLackTokens = false
         }
         // Needs a quorum: a server that is cut off would replace its snapshots by copies of stale data.
-        const saved = await catalog.save()
+        const saved = await catalog.save({ isBackup: true })
         const term = Number((await membership.stats()).raft?.term ?? 1)
         const archive = catalogArchive(saved, { datacenter, term, now: clock.now() })
         return { archive, clusterId: clusterIdOf(saved.entries) }

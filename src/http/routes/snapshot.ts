@@ -107,7 +107,7 @@ class Saves {
 async function save(deps: RouteDeps, request: ApiRequest, onSent: () => void): Promise<ApiResponse> {
   const { catalog, membership, lastContact } = deps
   const { stale } = await applyConsistency(deps, request)
-  const saved = await catalog.save({ stale })
+  const saved = await catalog.save({ stale, isBackup: true })
   const archive = catalogArchive(saved, await originOf(deps))
   const headers = [
     'X-Consul-Index',

@@ -138,6 +138,8 @@ export const restoreOperations: readonly Operation[] = [
           const problems = await fleet.get<(Problem & { Remedy: string })[]>('/v1/agent/problems', server.host)
           return problems.find(({ Code }) => Code === 'restore-incomplete')?.Remedy
         })
+      const output = await fleet.operate('muster snapshot save mix.snap 2>&1 || true')
+      if (!output.includes('409')) throw new Error(`the save of a mixed state printed: ${output}`)
       const command =
         sequel === 'undo'
           ? printedFix(remedy, 'muster snapshot restore')
