@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import fs from 'node:fs'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -22,6 +23,7 @@ t.test('snapshot commands reject invalid arguments and files with a hint', async
       'Error reading snapshot: failed to decompress snapshot: ',
       /use a file created by "muster snapshot save" or "consul/,
     ],
+    [['restore', folder], 'Error reading snapshot: .*EISDIR', /use a file created by/],
     [['inspect'], 'Missing FILE argument', /usage/],
     [
       ['inspect', file('empty.snap')],
@@ -36,6 +38,24 @@ t.test('snapshot commands reject invalid arguments and files with a hint', async
       { code: 1, out: '', err: new RegExp(`^Error: ${message}[^]*${advice.source}`) },
       args.join(' '),
     )
+})
+
+t.test('a restore whose connection is closed reports that it may have been interrupted', async t => {
+  const file = path.join(temporaryDirectory(t), 'x.snap')
+  fs.writeFileSync(
+    file,
+    await archiveBytes({ meta: { ID: '1-1-1', Index: 1, Term: 1, Build: '0.1.0', Datacenter: 'dc1' }, records: [] }, 0),
+  )
+  const agent = http.createServer(request => request.socket.destroy())
+  await once(agent.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => agent.close())
+  t.match(
+    await muster(['snapshot', 'restore', `-http-addr=127.0.0.1:${(agent.address() as AddressInfo).port}`, file]),
+    {
+      code: 1,
+      err: /may have been interrupted[^]*restore-incomplete/,
+    },
+  )
 })
 
 t.test('snapshot inspect totals records by type, and keys by prefix', async t => {

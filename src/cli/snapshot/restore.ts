@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises'
 import { checkArchive } from '../../backup/index.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -35,13 +36,15 @@ export const command: CliCommand = {
   async run(flags, io) {
     const file = fileArgument(flags, io)
     // A pipe can be read only once. The server also verifies the archive before it changes anything.
-    if ((await fs.stat(file).catch(() => undefined))?.isFile() === true) await readSnapshot(file, checkArchive)
+    const stats = await fs.stat(file).catch(() => undefined)
+    if (stats?.isFile() === true || stats?.isDirectory() === true) await readSnapshot(file, checkArchive)
     const archive = await openSnapshot(file)
     const query = Object.fromEntries(parameters.filter(name => flagIsSet(flags, name)).map(name => [name, '']))
     const response = await (
       await ApiClient.connect(flags, io)
     )
       .request('PUT', '/v1/snapshot', query, archive)
+      .catch(explainLostConnection)
       .finally(() => archive.destroy())
     if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
@@ -49,4 +52,12 @@ export const command: CliCommand = {
     if (typeof notes === 'string') for (const note of notes.split(' | ')) io.err(`  note: ${note}\n`)
     return 0
   },
+}
+
+function explainLostConnection(error: unknown): never {
+  if (!(error instanceof MusterError) || !['ECONNRESET', 'EPIPE'].includes(errorCode(error.cause) ?? '')) throw error
+  throw new MusterError(error.code, 'the agent closed the connection, so the restore may have been interrupted', {
+    cause: error,
+    hint: 'run "muster doctor" on a server; if it lists restore-incomplete, follow its remedy',
+  })
 }
