@@ -6,7 +6,7 @@ import {
   type IncomingMessage,
   type RequestOptions,
 } from 'node:http'
-import { Readable } from 'node:stream'
+import { finished, Readable } from 'node:stream'
 import { dial, type DialTarget } from '../net/dial.js'
 import { SocketStream } from './socket-stream.js'
 
@@ -72,6 +72,9 @@ export type RequestBody = string | Buffer | Readable
 export const responseTo = (sent: ClientRequest, body?: RequestBody): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     sent.on('response', resolve).on('error', reject)
-    if (body instanceof Readable) body.on('error', error => sent.destroy(error)).pipe(sent)
-    else sent.end(body)
+    if (body instanceof Readable) {
+      // An unfinished request would hold its connection, also if the body was destroyed without an error.
+      finished(body, error => error && sent.destroy(error))
+      body.pipe(sent)
+    } else sent.end(body)
   })
