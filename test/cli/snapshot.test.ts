@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import { archiveBytes } from '../support/archive-bytes.js'
+import { commandLine } from '../support/command-line.js'
+import { listening } from '../support/listening.js'
 import { muster } from '../support/muster.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -16,6 +18,7 @@ t.test('snapshot commands reject invalid arguments and files with a hint', async
   for (const [args, message, advice] of [
     [['save'], 'Missing FILE argument', /usage: muster snapshot save/],
     [['save', 'a', 'b'], 'Too many arguments \\(expected 1, got 2\\)', /see muster snapshot save -h/],
+    [['save', '-'], 'cannot save to the standard output', /usage/],
     [['restore'], 'Missing FILE argument', /usage: muster snapshot restore/],
     [['restore', file('absent.snap')], 'Error opening snapshot file: ENOENT', /name a file/],
     [
@@ -56,6 +59,22 @@ t.test('a restore whose connection is closed reports that it may have been inter
       err: /may have been interrupted[^]*restore-incomplete/,
     },
   )
+})
+
+t.test('an interrupted save leaves no file, and an interrupted restore reports that it may go on', async t => {
+  const folder = temporaryDirectory(t)
+  for (const [command, file, message] of [
+    ['save', path.join(folder, 'x.snap'), /the download was interrupted/],
+    ['restore', path.resolve('test/fixtures/snapshots/consul-1.10-open.snap'), /the restore goes on[^]*before-restore/],
+  ] as const) {
+    const interrupted = new AbortController()
+    const agent = http.createServer(() => {
+      interrupted.abort()
+    })
+    const args = ['snapshot', command, `-http-addr=127.0.0.1:${await listening(t, agent)}`, file]
+    t.match(await commandLine(args, { interrupted: interrupted.signal }), { code: 1, err: message })
+  }
+  t.strictSame(fs.readdirSync(folder), [])
 })
 
 t.test('snapshot inspect totals records by type, and keys by prefix', async t => {

@@ -17,6 +17,7 @@ export async function commandLine(
     readonly width?: number
     /** Whether both streams may use color. */
     readonly color?: boolean
+    readonly interrupted?: AbortSignal
     readonly env?: Readonly<Record<string, string | undefined>>
   } = {},
 ): Promise<RunResult> {
@@ -36,7 +37,7 @@ export async function commandLine(
     color: options.color === true,
     errColor: options.color === true,
     width: options.width,
-    interrupted: new AbortController().signal,
+    interrupted: options.interrupted ?? new AbortController().signal,
   })
   return { code, out, err }
 }

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
-import { replacePrivateFile } from '../../lib/fs/durable-files.js'
+import { replaceSecretFile } from '../../lib/fs/durable-files.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import type { ApiClient } from '../api/client.js'
 import { putObject, readObject, resolveId } from './api.js'
@@ -177,7 +177,7 @@ export const commands = {
 /** Deletes the token if its secret cannot be written, since nobody could use it. */
 async function writeSecret(client: ApiClient, { AccessorID, SecretID }: ApiToken, file: string): Promise<void> {
   try {
-    await replacePrivateFile(file, SecretID)
+    await replaceSecretFile(file, SecretID)
   } catch (error) {
     await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
     throw aclCommandError(`Cannot write ${file}: ${errorMessage(error)}`, 'choose another -token-sink-file')

@@ -141,12 +141,13 @@ export class ApiClient {
    * GETs a binary body, and yields its chunks.
    * @throws as {@link ApiClient.get}.
    */
-  async *download(path: string): AsyncGenerator<Buffer> {
-    const response = await this.#openStream(path, {})
+  async *download(path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
     try {
+      const response = await this.#openStream(path, {}, signal)
       yield* response
     } catch (error) {
-      throw connectionLost(error)
+      if (signal.aborted) throw new MusterError('CLI_INTERRUPTED', 'the download was interrupted')
+      throw error instanceof MusterError ? error : connectionLost(error)
     }
   }
 

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { replacePrivateFile } from '../../lib/fs/durable-files.js'
+import { replaceSecretFile } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { userSettingsDirectory } from '../../lib/process/cli-settings-files.js'
@@ -43,7 +43,7 @@ export class SavedTokens {
   async write(agent: LocalCredential, token: string): Promise<string> {
     const file = this.#fileOf(agent)
     fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    await replacePrivateFile(file, `${token}\n`)
+    await replaceSecretFile(file, `${token}\n`)
     return file
   }
 

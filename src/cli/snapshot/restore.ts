@@ -40,11 +40,12 @@ export const command: CliCommand = {
     if (stats?.isFile() === true || stats?.isDirectory() === true) await readSnapshot(file, checkArchive)
     const archive = await openSnapshot(file)
     const query = Object.fromEntries(parameters.filter(name => flagIsSet(flags, name)).map(name => [name, '']))
-    const response = await (
-      await ApiClient.connect(flags, io)
-    )
-      .request('PUT', '/v1/snapshot', query, archive)
-      .catch(explainLostConnection)
+    const client = await ApiClient.connect(flags, io)
+    const response = await client
+      .request('PUT', '/v1/snapshot', query, archive, io.interrupted)
+      .catch((error: unknown) => {
+        throw io.interrupted.aborted ? interruptedError() : explainLostConnection(error)
+      })
       .finally(() => archive.destroy())
     if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
@@ -54,9 +55,14 @@ export const command: CliCommand = {
   },
 }
 
-function explainLostConnection(error: unknown): never {
-  if (!(error instanceof MusterError) || !['ECONNRESET', 'EPIPE'].includes(errorCode(error.cause) ?? '')) throw error
-  throw new MusterError(error.code, 'the agent closed the connection, so the restore may have been interrupted', {
+const interruptedError = (): MusterError =>
+  new MusterError('CLI_INTERRUPTED', 'interrupted; if the server has received the whole file, the restore goes on', {
+    hint: '"muster changes" shows whether it has started and ended. The server saves the previous state in before-restore/ in its data directory',
+  })
+
+function explainLostConnection(error: unknown): unknown {
+  if (!(error instanceof MusterError) || !['ECONNRESET', 'EPIPE'].includes(errorCode(error.cause) ?? '')) return error
+  return new MusterError(error.code, 'the agent closed the connection, so the restore may have been interrupted', {
     cause: error,
     hint: 'run "muster doctor" on a server; if it lists restore-incomplete, follow its remedy',
   })

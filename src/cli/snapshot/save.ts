@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import path from 'node:path'
 import { flagValue } from '../../lib/process/flags.js'
-import { replaceVerified } from '../../lib/fs/durable-files.js'
+import { replaceUserFile } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { checkArchive, type SnapshotMeta } from '../../backup/index.js'
 import { ApiClient } from '../api/client.js'
@@ -30,10 +30,12 @@ export const command: CliCommand = {
   ],
   async run(flags, io) {
     const argument = fileArgument(flags, io)
+    if (flags.positional[0] === '-')
+      throw new MusterError('USAGE', 'cannot save to the standard output, because FILE is read back and verified')
     const client = await ApiClient.connect(flags, io)
     const parts = flagValue(flags, 'append-filename') ?? ''
     const file = parts === '' ? argument : await withParts(client, argument, parts.split(','))
-    const { Index: index, Build: build } = await saveVerified(file, client.download('/v1/snapshot'))
+    const { Index: index, Build: build } = await saveVerified(file, client.download('/v1/snapshot', io.interrupted))
     io.out(`Saved and verified snapshot to index ${index}\n`)
     // Consul archives have no `Build` field.
     if (build === '') io.err('  note: this is a Consul archive; both Consul and muster can restore it\n')
@@ -70,12 +72,12 @@ async function withParts(client: ApiClient, file: string, requested: readonly st
 /** Writes the archive, verifies it on disk and returns its metadata. */
 async function saveVerified(file: string, archive: AsyncIterable<Buffer>): Promise<SnapshotMeta> {
   try {
-    return await replaceVerified(file, archive, verify)
+    return await replaceUserFile(file, archive, verify)
   } catch (cause) {
     if (cause instanceof MusterError) throw cause
     throw new MusterError('CLI_FILE', `Error creating snapshot file: ${errorMessage(cause)}`, {
       cause,
-      hint: 'specify a file in a writable directory',
+      hint: 'specify a regular file in a writable directory',
     })
   }
 }

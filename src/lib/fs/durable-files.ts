@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import {
   constants,
   closeSync,
@@ -11,7 +12,7 @@ import {
   writeFileSync,
   type Stats,
 } from 'node:fs'
-import { open, rm, writeFile, type FileHandle } from 'node:fs/promises'
+import { open, rm, stat, writeFile, type FileHandle } from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError, errorCode } from '../errors.js'
 import { platform } from '../platform/index.js'
@@ -70,7 +71,7 @@ function replaceSync(file: string, content: string): void {
 export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
   recorded(file, () => replace(file, content, createExclusive, nothing))
 
-/** Like {@link replaceFile}, for a file outside the data directory, where it may inherit wider permissions. */
+/** Like {@link replaceFile}, for a file that may otherwise inherit wider permissions. */
 export const replacePrivateFile = (file: string, content: string): Promise<void> =>
   recorded(file, () => replace(file, content, createPrivate, nothing))
 
@@ -83,6 +84,24 @@ export const replaceVerified = <Result>(
   content: Content,
   verify: (temporary: string) => Promise<Result>,
 ): Promise<Result> => recorded(file, () => replace(file, content, createPrivate, verify))
+
+/**
+ * Like {@link replaceVerified}, for a file that a command writes for its user. Several commands may do so at once.
+ * Rejects for a device, a pipe or a directory, which the rename would replace instead of writing to it.
+ */
+export async function replaceUserFile<Result>(
+  file: string,
+  content: Content,
+  verify: (temporary: string) => Promise<Result>,
+): Promise<Result> {
+  // /dev/stdout is a link, which leads to a regular file if the output is redirected.
+  if (path.dirname(file) === '/dev' || (await stat(file).catch(() => undefined))?.isFile() === false)
+    throw new Error(`${file} is not a regular file`)
+  return replace(file, content, createPrivate, verify, `${file}.${randomUUID().slice(0, 8)}${temporarySuffix}`)
+}
+
+/** Writes a secret with {@link replaceUserFile}. */
+export const replaceSecretFile = (file: string, secret: string): Promise<void> => replaceUserFile(file, secret, nothing)
 
 const nothing = (): Promise<void> => Promise.resolve()
 
@@ -108,8 +127,8 @@ async function replace<Result>(
   content: Content,
   create: (temporary: string) => Promise<FileHandle>,
   verify: (temporary: string) => Promise<Result>,
+  temporary = `${file}${temporarySuffix}`,
 ): Promise<Result> {
-  const temporary = `${file}${temporarySuffix}`
   let result: Result
   try {
     const handle = await create(temporary)

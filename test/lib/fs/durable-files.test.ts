@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { deferred } from '../../../src/lib/async/deferred.js'
 import {
   flushFolder,
   flushFolderSync,
@@ -10,6 +11,8 @@ import {
   removeTemporaries,
   replaceFile,
   replaceFileSync,
+  replaceSecretFile,
+  replaceUserFile,
   replaceVerified,
 } from '../../../src/lib/fs/durable-files.js'
 import { platform } from '../../../src/lib/platform/index.js'
@@ -89,6 +92,39 @@ t.test(
     assertPrivateMode(t, file)
   },
 )
+
+t.test('writes of a user file may overlap, and one that fails leaves the result of the other', async t => {
+  const folder = temporaryDirectory(t)
+  const file = path.join(folder, 'file')
+  const started = deferred()
+  const renamed = deferred()
+  async function* cutOff() {
+    yield Buffer.from('half')
+    started.resolve()
+    await renamed.promise
+    throw new Error('cut off')
+  }
+  let failed: Promise<unknown> = Promise.resolve()
+  await replaceUserFile(file, 'whole', async () => {
+    failed = t.rejects(
+      replaceUserFile(file, cutOff(), () => Promise.resolve()),
+      /cut off/,
+    )
+    await started.promise
+  })
+  renamed.resolve()
+  await failed
+  t.strictSame([fs.readFileSync(file, 'utf8'), fs.readdirSync(folder)], ['whole', ['file']])
+  assertPrivateMode(t, file)
+})
+
+t.test('a user file replaces no directory, and no link to a device', needs('POSIX links'), async t => {
+  const folder = temporaryDirectory(t)
+  const link = path.join(folder, 'null')
+  fs.symlinkSync('/dev/null', link)
+  for (const file of [folder, link]) await t.rejects(replaceSecretFile(file, 'secret'), /is not a regular file/)
+  t.equal(fs.readlinkSync(link), '/dev/null')
+})
 
 t.test('openToAppend creates a missing file with mode 0600 and appends to an existing one', async t => {
   const file = path.join(temporaryDirectory(t), 'file')

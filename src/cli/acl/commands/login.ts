@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeText } from '../../../lib/text/decode-text.js'
-import { replacePrivateFile } from '../../../lib/fs/durable-files.js'
+import { replaceSecretFile } from '../../../lib/fs/durable-files.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
@@ -40,7 +40,10 @@ export const command: CliCommand = {
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
       const response = await client.request('POST', '/v1/acl/login', {}, body)
       if (response.status !== 200) throw unexpected(response)
-      await replacePrivateFile(path.resolve(io.cwd, sink), (JSON.parse(response.body) as ApiToken).SecretID)
+      const { SecretID } = JSON.parse(response.body) as ApiToken
+      await replaceSecretFile(path.resolve(io.cwd, sink), SecretID).catch((error: unknown) => {
+        throw aclCommandError(`Cannot write ${sink}: ${errorMessage(error)}`, 'choose another -token-sink-file')
+      })
     }),
 }
 
