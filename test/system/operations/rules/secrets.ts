@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { until } from '../../../support/until.js'
 import type { Fleet } from '../fleet.js'
 import type { Machine } from '../machine.js'
 import { running, type Model } from '../model.js'
@@ -20,7 +21,8 @@ export async function leakedSecrets(fleet: Fleet, model: Model): Promise<string[
   for (const machine of fleet.history) addAgentTokens(fleet, machine)
   const responses = machines.flatMap(({ agent }) =>
     publicTargets.map(async target => {
-      const response = await agent.api(`/v1/${target}`)
+      // This process may still have idle connections to a machine that has lost power at the same address.
+      const response = await until(`${agent.name} responds`, () => agent.api(`/v1/${target}`), 10_000)
       const text = [...response.headers.values(), await response.text()].join('\n')
       return { source: `/v1/${target} on ${agent.name}`, text }
     }),
