@@ -69,7 +69,7 @@ void t.test(
     for (const state of ['whole', 'mixed', 'mixed', 'mixed']) hints.push(await replace(state))
     t.strictSame([copies(), new Set(hints).size], [[1, 3, 4], 1])
     interrupt(false)
-    t.match(await runPrinted(hints.join()), { code: 0 })
+    t.match(await runPrinted(hints.join()), { code: 0, err: /^ {2}note: the previous state was a mix/ })
     t.equal(await value(), 'whole')
     await replace('later')
     t.strictSame(copies(), [5, 6])

@@ -272,7 +272,12 @@ class Restores {
   async #undoNotes({ reauthorize }: ApiRequest, { undo, interrupted }: Started): Promise<readonly string[]> {
     const { nodeName } = this.#deps.settings()
     const notes: string[] = []
-    if (undo !== undefined) notes.push(`to go back to the previous state, run "${undo.command}" on ${nodeName}`)
+    if (undo !== undefined)
+      notes.push(
+        interrupted === undefined
+          ? `to go back to the previous state, run "${undo.command}" on ${nodeName}`
+          : `the previous state was a mix, left by an interrupted restore; its copy is ${undo.file} on ${nodeName}`,
+      )
     if (interrupted?.command !== undefined && (interrupted.server !== nodeName || existsSync(interrupted.file ?? '')))
       notes.push(
         `to go back to the state before the interrupted restore, run "${interrupted.command}" on ${interrupted.server}`,

@@ -68,7 +68,7 @@ export function openFailed(directory: string, cause: unknown): MusterError {
   if (corruptCodes.has(code)) return corrupt(directory, errorMessage(cause), cause)
   return new MusterError('STORE_FAILED', `cannot open the store in ${directory}: ${errorMessage(cause)}`, {
     cause,
-    hint: `${directory} must be a directory that the agent's user can write to`,
+    hint: `${directory} must be a directory, and the agent's user must be able to write to it and to its files; if you have copied them, check their owner`,
   })
 }
 
@@ -91,7 +91,7 @@ export const corrupt = (directory: string, reason: string, cause?: unknown, extr
 export const fileMovedCode = 'STORE_DISPLACED'
 export const fileMovedError = (directory: string, reason: string): MusterError =>
   new MusterError(fileMovedCode, `the store in ${directory} is rejecting writes: ${reason}, so writes would be lost`, {
-    hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
+    hint: `put the directory back; if it is gone, run "muster snapshot save FILE" before you restart the agent, which has the only copy of the data`,
   })
 
 /** Another program or a newer version wrote the database. */

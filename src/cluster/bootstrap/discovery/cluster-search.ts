@@ -57,7 +57,7 @@ export class ClusterSearch {
   get rejoinHint(): string | undefined {
     const { record, files } = this.#context
     if (record.data.removed !== true) return undefined
-    return `start a server that has the data, and if this one does not find it, run "muster join ADDRESS" here; ${emptyClusterSteps(files.path(''))}`
+    return `start a server that has the data, such as the last one that left, and if this one does not find it, run "muster join ADDRESS" here; ${emptyClusterSteps(files.path(''))}`
   }
 
   reportConflict(error: MusterError): void {

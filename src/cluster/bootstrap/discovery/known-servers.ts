@@ -315,7 +315,7 @@ export class KnownLanServers {
         'CLUSTER_DIFFERENT',
         `Member '${other.name}' is part of cluster ${cluster}, '${self.name}' of cluster ${own}: two clusters cannot become one`,
         {
-          hint: 'one of them must leave its cluster first, with `muster leave`. If it is the last server of that cluster, then move etcd/ out of its data directory, and start it with -retry-join',
+          hint: 'one of them must leave its cluster first, with `muster leave`. If it is the last server of that cluster, save a snapshot first, because its data is not merged; then move etcd/ out of its data directory, and start it with -retry-join',
         },
       )
     }
