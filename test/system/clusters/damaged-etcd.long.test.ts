@@ -125,7 +125,9 @@ void t.test('a cluster with two versions of etcd reports only real damage', asyn
     await until('the others write', () => first.put('/v1/kv/other', '1'))
     overwritePage(etcdDataOf(third), 'primary-5')
     await third.start()
-    await untilValue(third, 'db', 'primary-4')
+    // Until it is ready, the server forwards requests.
+    await until('s3 is ready', async () => (await third.api('/v1/agent/ready')).ok)
+    t.match(await third.cli('kv', 'get', '-stale', 'db'), { out: 'primary-4' })
     t.strictSame(await differences(third), [])
   })
 })
