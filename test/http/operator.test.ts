@@ -237,7 +237,7 @@ t.test('the operator reads and snapshots follow the requested consistency', asyn
     ] as const) {
       const target = `/v1/${path}?${search}`
       await get(target)
-      t.strictSame(reads.args(), [[{ stale }]], target)
+      t.strictSame(reads.args(), [[{ stale, ...(path === 'snapshot' && { isBackup: true }) }]], target)
       t.equal(JSON.stringify(barriers.args()).includes('"requireQuorum":true'), search === 'consistent', target)
     }
 })
