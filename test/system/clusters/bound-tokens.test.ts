@@ -51,7 +51,8 @@ const addServer = (cluster: Cluster, name: string, options: Partial<ClusterAgent
 /** Starts a client agent with new tokens from `server`. */
 async function startClient(cluster: Cluster, server: ClusterAgent, name: string, more: object = {}) {
   await until('the server is ready', async () => (await asRoot(server, 'ready')).code === 0)
-  const { out } = await asRoot(server, 'acl', 'agent-tokens', `-node=${name}`)
+  const { code, out, err } = await asRoot(server, 'acl', 'agent-tokens', `-node=${name}`)
+  if (code !== 0) throw new Error(`cannot create the tokens of ${name}: ${err}`)
   return startWithTokens(cluster, server, name, out, more)
 }
 
