@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import fs from 'node:fs'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -50,15 +49,10 @@ t.test('a restore whose connection is closed reports that it may have been inter
     await archiveBytes({ meta: { ID: '1-1-1', Index: 1, Term: 1, Build: '0.1.0', Datacenter: 'dc1' }, records: [] }, 0),
   )
   const agent = http.createServer(request => request.socket.destroy())
-  await once(agent.listen(0, '127.0.0.1'), 'listening')
-  t.teardown(() => agent.close())
-  t.match(
-    await muster(['snapshot', 'restore', `-http-addr=127.0.0.1:${(agent.address() as AddressInfo).port}`, file]),
-    {
-      code: 1,
-      err: /may have been interrupted[^]*restore-incomplete/,
-    },
-  )
+  t.match(await muster(['snapshot', 'restore', `-http-addr=127.0.0.1:${await listening(t, agent)}`, file]), {
+    code: 1,
+    err: /may have been interrupted[^]*restore-incomplete/,
+  })
 })
 
 t.test('an interrupted save leaves no file, and an interrupted restore reports that it may go on', async t => {
