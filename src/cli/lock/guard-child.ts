@@ -1,6 +1,6 @@
 import os from 'node:os'
 import { deferred } from '../../lib/async/deferred.js'
-import type { Child } from '../child.js'
+import type { Child } from '../../lib/process/child.js'
 import type { Io } from '../output/io.js'
 
 /** The signals that would end this process, and that are not forwarded to the child. */

@@ -11,7 +11,7 @@ import {
   type WatchQuery,
   type WatchSource,
 } from '../../consumers/watch/index.js'
-import { failureOf, startChild } from '../child.js'
+import { failureOf, startChild } from '../../lib/process/child.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { watchRequest } from '../api/watch-request.js'

@@ -1,6 +1,6 @@
-import type { ChildStream } from '../lib/process/pipes.js'
-import { spawn } from '../lib/process/spawn.js'
-import { platform } from '../lib/platform/index.js'
+import type { ChildStream } from './pipes.js'
+import { spawn } from './spawn.js'
+import { platform } from '../platform/index.js'
 import { ChildSignals } from './child-signals.js'
 import { startWatchdog } from './child-watchdog.js'
 

@@ -1,8 +1,8 @@
-import { commandClock } from '../lib/async/clock.js'
-import { pause } from '../lib/async/pause.js'
-import { platform, supports } from '../lib/platform/index.js'
-import type { spawn } from '../lib/process/spawn.js'
-import { withoutIgnoredHangup } from '../lib/process/hangup.js'
+import { commandClock } from '../async/clock.js'
+import { pause } from '../async/pause.js'
+import { platform, supports } from '../platform/index.js'
+import type { spawn } from './spawn.js'
+import { withoutIgnoredHangup } from './hangup.js'
 
 type ChildProcess = ReturnType<typeof spawn>
 

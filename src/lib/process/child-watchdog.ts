@@ -1,6 +1,6 @@
 import { once } from 'node:events'
-import { supports } from '../lib/platform/index.js'
-import { spawn } from '../lib/process/spawn.js'
+import { supports } from '../platform/index.js'
+import { spawn } from './spawn.js'
 
 /**
  * The input ends when this process closes the pipe or is gone, because nothing else holds it. Programs such as
