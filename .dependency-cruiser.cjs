@@ -11,6 +11,8 @@ const catalogWithAcls = ['catalog', 'policy', 'acl/store'];
 const modules = {
   'cli': [
     'app',
+    'deploy',
+    'deploy/copy',
     'consumers/watch',
     'consumers/template',
     'migration',
@@ -32,6 +34,8 @@ const modules = {
       'backup',
       'changes',
       'fleet',
+      'deploy/gate',
+      'deploy/manifest',
       'declared',
       'external-nodes',
       'setup',
@@ -48,6 +52,10 @@ const modules = {
     ...['migration', 'backup', 'changes', 'agent', 'cluster', 'cluster/rpc', 'checks/schema', 'config'],
     ...['acl/auth', 'acl/replication', ...catalogWithAcls, 'lib/tls', 'lib/filter', 'auto-join', 'fleet'],
   ],
+  'deploy': ['deploy/copy', 'consumers/template', 'config', 'checks/schema'],
+  'deploy/copy': ['config'],
+  'deploy/gate': ['fleet', 'config'],
+  'deploy/manifest': ['config'],
   'dns': ['config', ...catalogWithAcls],
   'consumers/watch': ['config'],
   'consumers/template': ['consumers/watch', 'config', 'lib/go-template'],
