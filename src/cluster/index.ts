@@ -81,6 +81,7 @@ export { collectDenials, type CollectedDenials } from './denials/collect-denials
 export { DenialReporter } from './denials/denial-reporter.js'
 export { EtcdFailover } from './bootstrap/raft/etcd-failover.js'
 export { rejectingOverLimit, rpcLimitOf, waitingOverLimit } from './client/limited-calls.js'
+export { queryManifest, registerManifestHandler } from './node-manifest.js'
 export { queryProtected, registerProtectedHandler } from './protected-entries.js'
 export { decide, registerDecisionHandler } from './decisions/decide.js'
 export { decisionHeader } from './decisions/messages.js'

@@ -11,7 +11,7 @@ const tagBytes = 16
 
 /** The kind of a message, and what it is valid for. A message does not open in another context. */
 export type SealContext = readonly [
-  kind: 'status report' | 'challenge' | 'decision' | 'protected entries',
+  kind: 'status report' | 'challenge' | 'decision' | 'protected entries' | 'manifest query' | 'manifest',
   ...scope: string[],
 ]
 

@@ -1,4 +1,5 @@
 import type { NodeEntry, ProtectedEntry } from '../model/catalog/node-entry.js'
+import type { Manifest } from '../model/manifest.js'
 import type { StatusReport } from '../model/catalog/status-report.js'
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
@@ -34,6 +35,8 @@ export interface Machine {
   readonly servicesOf: (id: string) => readonly string[]
   /** The first of these entries that the agent's files protect from catalog writes. */
   readonly findProtected: (entries: readonly NodeEntry[]) => ProtectedEntry | undefined
+  /** Lists the deployed files as they are now. */
+  readonly readManifest: () => Promise<Manifest>
   /** Whether the machine had the advertised address and has lost it. */
   isAddressLost(): boolean
   /** Whether the agent is about to restart at another address. */

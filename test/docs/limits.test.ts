@@ -57,6 +57,9 @@ const sources: Readonly<Record<string, string>> = {
   'Services whose suspect checks an agent reports, and likewise for unverified checks':
     'fleet/deployment-report maxDeploymentEntries',
   'New revisions that wait for the change log during an outage': 'cluster/client/heartbeats maxNewRevisions',
+  'Files and directories in the manifest of an agent': 'model/manifest maxManifestEntries',
+  'Total size of the files in a manifest': 'model/manifest maxManifestBytes',
+  'Time for which a server waits for the manifest of another agent': 'cluster/node-manifest timeoutMs',
   'Patterns in `-node`': 'http/request/status-query maxPatterns',
   'Characters of a pattern in `-node`': 'http/request/status-query maxPatternLength',
   'Size of the problems in that report': 'fleet/report maxReportBytes',

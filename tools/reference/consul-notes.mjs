@@ -29,6 +29,7 @@ export const ownEndpoints = [
   '/v1/changes',
   '/v1/declared/*',
   '/v1/status/fleet',
+  '/v1/status/manifest/*',
   '/v1/operator/machine/*',
   '/v1/operator/mirror',
   '/v1/operator/imports',

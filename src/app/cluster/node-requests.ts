@@ -1,6 +1,7 @@
 import {
   DecisionVerifier,
   nodeAgent,
+  registerManifestHandler,
   registerProtectedHandler,
   type Membership,
   type NodeAgent,
@@ -15,11 +16,12 @@ interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
 
 /** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one gets. */
 export function openNodeRequests(
-  { settings, nodeId, rpc, machine: { servicesOf, findProtected }, clock }: ClusterDeps,
+  { settings, nodeId, rpc, machine: { servicesOf, findProtected, readManifest }, clock }: ClusterDeps,
   { membership, probeKey, decide }: NodeRequestDeps,
 ): { readonly owner: (node: string) => NodeAgent | undefined; readonly decisions: DecisionVerifier } {
   const aclsEnabled = settings.acl.enabled
   registerProtectedHandler(rpc.server, probeKey, findProtected)
+  registerManifestHandler(rpc.server, probeKey, readManifest)
   return {
     owner: node => nodeAgent({ client: rpc.client, agentRpc: rpc.agentRpc, membership, decide }, node),
     decisions: new DecisionVerifier(rpc.server, { nodeId, probeKey, aclsEnabled, servicesOf, clock }),

@@ -2,6 +2,7 @@ import os from 'node:os'
 import { findProtected, isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
 import type { Machine, Membership } from '../../cluster/index.js'
 import { machineInterfaces, type NamedAddress } from '../../config/index.js'
+import { ManifestReader } from '../../deploy/manifest/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
 import { platform } from '../../lib/platform/index.js'
 import type { StartConfig } from '../startup/read-config.js'
@@ -14,7 +15,7 @@ interface MachineDeps
   readonly agent: () => AgentApi | undefined
   readonly membership: () => Membership | undefined
   readonly restartAtNewAddress: () => void
-  readonly config: Pick<StartConfig, 'settings' | 'preview'>
+  readonly config: Pick<StartConfig, 'settings' | 'paths' | 'preview'>
 }
 
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
@@ -42,6 +43,7 @@ export function openMachine(deps: MachineDeps): Machine {
     watch.close()
   })
   watch.start()
+  const manifests = new ManifestReader(config.settings.nodeName, config.paths)
   return {
     bootId: platform.bootId(),
     isAddressLost: () => watch.isLost,
@@ -54,6 +56,7 @@ export function openMachine(deps: MachineDeps): Machine {
       const running = agent()
       return running && findProtected(running, entries)
     },
+    readManifest: () => manifests.read(),
     servicesOf: id => {
       const running = agent()
       return running === undefined ? [] : servicesOf(running, id)

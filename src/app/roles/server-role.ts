@@ -7,6 +7,7 @@ import {
   type RpcTokenResolver,
   createCoordinateBatch,
   decide,
+  queryManifest,
   queryProtected,
   Keyrings,
   type LeaderTask,
@@ -29,6 +30,7 @@ import { enrollmentReaperTask } from './enrollment-reaper-task.js'
 import { serveEnrollments } from '../../setup/index.js'
 import { MirrorTask } from '../../migration/index.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
+import { sameName } from '../../lib/text/same-name.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
 import { postdatedTokenProblems } from '../problems/postdated-tokens.js'
 import { interruptedRestoreProblems, restoreProblems, revivedTokenProblems } from '../problems/restore-problems.js'
@@ -233,6 +235,9 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       owner,
       decisions,
       findProtected: (node, entries) => queryProtected(catalog, rpc.agentRpc, node, entries),
+      // A single server may have no cluster port.
+      manifestOf: node =>
+        sameName(node, settings.nodeName) ? deps.machine.readManifest() : queryManifest(catalog, rpc.agentRpc, node),
       leader: () => {
         const name = otherLeader(catalog, membership, nodeId)?.name
         return name === undefined ? undefined : owner(name)?.route

@@ -9,6 +9,7 @@ import {
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { NodeEntry, ProtectedEntry } from '../../model/catalog/node-entry.js'
+import type { Manifest } from '../../model/manifest.js'
 import type { Settings } from '../../config/index.js'
 import type { ClusterChange, DecisionVerifier, NodeAgent } from '../../cluster/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
@@ -58,6 +59,8 @@ export interface Forwarding {
   readonly decisions?: Pick<DecisionVerifier, 'accept'>
   /** On a server, returns the first of these entries that the files of another node's agent protect. */
   readonly findProtected?: (node: string, entries: readonly NodeEntry[]) => Promise<ProtectedEntry | undefined>
+  /** On a server, has the agent of a node list its deployed files. */
+  readonly manifestOf?: (node: string) => Promise<Manifest>
   /** On a server, returns the leader unless it is this server or unknown. */
   readonly leader?: () => RequestRoute | undefined
 }

@@ -33,6 +33,7 @@ import { fleetStatusRoutes } from './fleet-status.js'
 import { healthRoutes } from './health.js'
 import { internalUiRoutes } from './internal-ui.js'
 import { kvRoutes } from './kv.js'
+import { manifestRoutes } from './manifest.js'
 import { operatorAutopilotRoutes } from './operator/autopilot.js'
 import { operatorKeyringRoutes } from './operator/keyring.js'
 import { operatorMachineRoutes } from './operator/machines.js'
@@ -85,6 +86,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   declaredRoutes,
   statusRoutes,
   fleetStatusRoutes,
+  manifestRoutes,
   snapshotRoutes,
   operatorRaftRoutes,
   operatorAutopilotRoutes,

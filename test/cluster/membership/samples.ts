@@ -52,6 +52,7 @@ export const machine: Machine = {
   statusReport: () => undefined,
   servicesOf: () => [],
   findProtected: () => undefined,
+  readManifest: () => Promise.reject(new Error('this machine has no files')),
 }
 
 /** Returns a client agent's heartbeat message. */

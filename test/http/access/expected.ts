@@ -390,6 +390,13 @@ const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   'HEAD /': [{ requires: 'nothing' }],
   'GET /v1/status/fleet': [{ requires: 'anybody' }],
   'GET /v1/status/leader': [{ requires: 'nothing' }],
+  'GET /v1/status/manifest/*': [
+    {
+      target: '/v1/status/manifest/n1',
+      requires: may('agent:read n1', 'key:write muster/deploy/.lock'),
+      whenAllowed: replyWith(503),
+    },
+  ],
   'GET /v1/status/peers': [{ requires: 'nothing' }],
   'GET /v1/snapshot': [{ requires: may('acl:write') }],
   'PUT /v1/snapshot': [{ body: 'no archive', requires: may('acl:write'), whenAllowed: replyWith(500) }],

@@ -58,7 +58,8 @@ t.test(
 
 const serverOnlyMethods = [
   ...['changes/inventory', 'changes/read', 'fleet/reports'],
-  ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate', 'node/protected'],
+  ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
+  ...['node/manifest', 'node/protected'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['servers/check-ports', 'servers/compare-hashes', 'servers/compare-log'],
   ...['enter', 'entering', 'gone', 'hash', 'health', 'meant', 'members', 'move-leader'].map(name => `servers/${name}`),

@@ -15,10 +15,11 @@ const managementToken = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
  * - `blind`: a response without protected data; an unknown token is rejected.
  * - `hidden`: a response without protected data, also for an unknown token.
  * - `unverified`: 503, because the request lacks a client agent's challenge; an unknown token is rejected.
+ * - `unsealed`: 403 for every caller, because the request is not sealed with the agent's probe key.
  * - `absent`: 404 for every caller, because servers without encryption do not have the method.
  */
 interface Expected {
-  readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'unverified' | 'absent'
+  readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'unverified' | 'unsealed' | 'absent'
   /** The permission that allows the call. */
   readonly requires?: string
   /** The request body, sent as an unknown server named `evil`. */
@@ -66,6 +67,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'member/list': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1' }) },
   'member/standing': open,
   'member/witness': { gets: 'absent' },
+  'node/manifest': { gets: 'unsealed' },
   'node/protected': open,
   'server/age': { gets: 'open', body: () => ({ datacenter: '' }) },
   'query/resolve': {
@@ -139,6 +141,7 @@ void t.test('every RPC method enforces its ACL permission, and an anonymous call
     const unknownToken = await post(`/rpc/${name}`, sent, 'deadbeef-0000-4000-8000-000000000000')
     const summary = `${name}: ${JSON.stringify([anonymous, unknownToken])}`
     if (gets === 'absent') t.strictSame([anonymous.status, unknownToken.status], [404, 404], summary)
+    else if (gets === 'unsealed') t.strictSame([anonymous.status, unknownToken.status], [403, 403], summary)
     else if (gets === 'hidden') t.notOk(summary.includes(server.address), summary)
     else if (gets === 'open') {
       t.not(anonymous.status, 403, summary)

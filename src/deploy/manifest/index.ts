@@ -1,0 +1,1 @@
+export { ManifestReader } from './manifest-reader.js'

@@ -1,0 +1,51 @@
+import path from 'node:path'
+import { sameName } from '../../lib/text/same-name.js'
+import type { Manifest } from '../../model/manifest.js'
+import { scanDirectories } from './scan.js'
+
+const noManifest: Manifest = { Directory: '', Host: '', LoadsCommon: false, Revision: null, Files: [] }
+
+/** Computes the manifest of this agent. One scan runs at a time, and all requests that wait share the next one. */
+export class ManifestReader {
+  readonly #nodeName: string
+  readonly #configPaths: readonly string[]
+  #lastScan: Promise<unknown> = Promise.resolve()
+  #nextScan: Promise<Manifest> | undefined
+
+  constructor(nodeName: string, configPaths: readonly string[]) {
+    this.#nodeName = nodeName
+    this.#configPaths = configPaths
+  }
+
+  /**
+   * Resolves with the result of a scan that starts after this call.
+   * @throws MusterError MANIFEST_TOO_LARGE
+   */
+  read(): Promise<Manifest> {
+    if (this.#nextScan !== undefined) return this.#nextScan
+    const scan = this.#lastScan.then(() => {
+      this.#nextScan = undefined
+      return this.#scan()
+    })
+    this.#nextScan = scan
+    this.#lastScan = scan.then(
+      () => undefined,
+      () => undefined,
+    )
+    return scan
+  }
+
+  async #scan(): Promise<Manifest> {
+    const loaded = this.#configPaths.map(configPath => path.resolve(configPath))
+    const own = loaded.find(directory => isHostDirectory(directory, this.#nodeName))
+    if (own === undefined) return noManifest
+    const Directory = path.resolve(own, '../..')
+    const Host = path.basename(own)
+    const LoadsCommon = loaded.includes(path.join(Directory, 'common'))
+    const { Revision, Files } = await scanDirectories(Directory, Host, LoadsCommon)
+    return { Directory, Host, LoadsCommon, Revision, Files }
+  }
+}
+
+const isHostDirectory = (directory: string, nodeName: string): boolean =>
+  sameName(path.basename(directory), nodeName) && path.basename(path.dirname(directory)) === 'hosts'
