@@ -6,9 +6,8 @@ import t, { type Test } from 'tap'
 import { ManifestReader } from '../../../src/deploy/manifest/index.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { isRsyncTemporary, maxManifestBytes, maxManifestEntries } from '../../../src/model/manifest.js'
+import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
-
-const onPosix = { skip: process.platform === 'win32' }
 
 const file = (Path: string, content: string, Executable = false) => ({
   Path,
@@ -23,27 +22,37 @@ function machine(t: Test, files: Parameters<typeof temporaryDirectory>[1]) {
   return { root, at, reader: new ManifestReader('web1', [at('etc'), at('common/'), at('hosts/Web1')]) }
 }
 
-void t.test('lists the deployed directories without REVISION and the temporary files of rsync', onPosix, async t => {
-  const large = 'x'.repeat(600_000)
-  const { root, at, reader } = machine(t, {
-    etc: { 'secret.json': 's' },
-    common: { 'REVISION': 'r', '.env.backup': 'e', '.a.json5.x7GhQ2': '', '.~tmp~': { a: '' }, '.d.x7GhQ2': { large } },
-    hosts: { Web1: { REVISION: ' abc\n', b: { 'c.sh': 'c' } }, web2: { 'other.json': '' } },
-  })
-  fs.chmodSync(at('hosts/Web1/b/c.sh'), 0o755)
-  t.strictSame(await reader.read(), {
-    Directory: root,
-    Host: 'Web1',
-    LoadsCommon: true,
-    Revision: 'abc',
-    Files: [
-      file('common/.d.x7GhQ2/large', large),
-      file('common/.env.backup', 'e'),
-      file('common/REVISION', 'r'),
-      file('hosts/Web1/b/c.sh', 'c', true),
-    ],
-  })
-})
+void t.test(
+  'lists the deployed directories without REVISION and the temporary files of rsync',
+  needs('file modes'),
+  async t => {
+    const large = 'x'.repeat(600_000)
+    const { root, at, reader } = machine(t, {
+      etc: { 'secret.json': 's' },
+      common: {
+        'REVISION': 'r',
+        '.env.backup': 'e',
+        '.a.json5.x7GhQ2': '',
+        '.~tmp~': { a: '' },
+        '.d.x7GhQ2': { large },
+      },
+      hosts: { Web1: { REVISION: ' abc\n', b: { 'c.sh': 'c' } }, web2: { 'other.json': '' } },
+    })
+    fs.chmodSync(at('hosts/Web1/b/c.sh'), 0o755)
+    t.strictSame(await reader.read(), {
+      Directory: root,
+      Host: 'Web1',
+      LoadsCommon: true,
+      Revision: 'abc',
+      Files: [
+        file('common/.d.x7GhQ2/large', large),
+        file('common/.env.backup', 'e'),
+        file('common/REVISION', 'r'),
+        file('hosts/Web1/b/c.sh', 'c', true),
+      ],
+    })
+  },
+)
 
 void t.test('covers only the directories that the agent loads', async t => {
   const { root, at } = machine(t, { common: { a: '' }, hosts: { web1: { REVISION: '' }, web2: { b: '' } } })
@@ -68,7 +77,7 @@ void t.test('a missing directory has no files and no revision', async t => {
   t.strictSame(await reader.read(), { Directory: root, Host: 'Web1', LoadsCommon: true, Revision: null, Files: [] })
 })
 
-void t.test('lists links and FIFOs as unreadable, and follows none', onPosix, async t => {
+void t.test('lists links and FIFOs as unreadable, and follows none', needs('POSIX links'), async t => {
   const { at, reader } = machine(t, { etc: { secret: 's', Web1: { REVISION: 's' } }, hosts: { Web1: {} } })
   fs.symlinkSync(at('etc'), at('common'))
   fs.symlinkSync(at('etc'), at('hosts/Web1/directory'))
@@ -84,7 +93,7 @@ void t.test('lists links and FIFOs as unreadable, and follows none', onPosix, as
   t.hasStrict(await reader.read(), { Revision: null, Files: ['common', 'hosts/Web1'].map(unreadable) })
 })
 
-void t.test('the parent of the directories may be a link', onPosix, async t => {
+void t.test('the parent of the directories may be a link', needs('POSIX links'), async t => {
   const { at } = machine(t, { real: { hosts: { web1: { a: 'a' } } } })
   fs.symlinkSync(at('real'), at('link'))
   const { Directory, Files } = await new ManifestReader('web1', [at('link/hosts/web1')]).read()
