@@ -16,8 +16,9 @@ const noSudo = /sudo: (?:command )?not found/
 const sudoDenied =
   /^sudo\S*: .*(?:is required|must have a tty|can't do that)|not in the sudoers|not allowed to|may not run sudo/m
 const denied = /Permission denied|Operation not permitted|Access denied|Interactive authentication required/
+/** rsync itself reports a reset whenever its other side exits early, as on a full disk. */
 const noConnection =
-  /Connection (?:refused|closed|reset)|timed out|No route to host|is unreachable|Host is down|Could not resolve hostname/
+  /^(?!rsync).*(?:Connection (?:refused|closed|reset)|timed out|No route to|is unreachable|is down|not resolve hostname)/m
 
 /** Names the cause of a failure of rsync or ssh. */
 export function diagnose(failure: Failure, { sudo, target }: Access, program: 'rsync' | 'systemctl'): Failure {

@@ -105,6 +105,7 @@ void t.test('only a machine that cannot be reached is unreachable', async t => {
     [`Host key verification failed.${closed}`, { cause: 'other', hint: /known_hosts/ }],
     ['sudo: a password is required', { cause: 'permission', hint: /NOPASSWD/ }],
     ['sh: 1: exec: sudo: not found', { cause: 'other', hint: /install sudo/ }],
+    ['rsync: [sender] read error: Connection reset by peer (104)', { cause: 'other' }],
     ['config: line 1: Bad configuration option: x', { cause: 'other', reason: /exit status/ }],
   ] as const) {
     site.program('ssh', `echo '${message}' >&2; exit 255`)
