@@ -5,6 +5,7 @@ import { fieldsOf, objectsOf } from '../lib/data/plain-data.js'
 import { errorCode, MusterError } from '../lib/errors.js'
 import { manifestTooLarge, maxManifestEntries, type Manifest } from '../model/manifest.js'
 import { lanAddress } from './addresses.js'
+import { agentAt } from './agent-at.js'
 import { openToServers } from './rpc-requirements.js'
 import { isUnreachable, type RpcClient, type RpcServer } from './rpc/index.js'
 import { seal, unseal } from './sealing.js'
@@ -21,6 +22,8 @@ const queryContext = ['manifest query'] as const
 
 /** Enough for two scans at the limits, since a query may wait for the scan that is running. */
 const timeoutMs = 20_000
+/** A handshake comes first, so that the caller does not wait that long for a machine that is silent. */
+const handshakeMs = 3000
 
 export function registerManifestHandler(
   server: Pick<RpcServer, 'handle'>,
@@ -46,6 +49,9 @@ export async function queryManifest(
     throw new MusterError('MANIFEST_NO_AGENT', `no agent of the cluster has the name "${node}"`, { status: 404 })
   const { info, probeKey } = named.find(({ state }) => state === 'alive') ?? {}
   if (info === undefined || probeKey === undefined) throw unavailable(node, 'is not running')
+  await agentAt(rpc, lanAddress(info), handshakeMs).catch((error: unknown) => {
+    if (isUnreachable(error)) throw callError(node, error)
+  })
   const nonce = randomUUID()
   const query = seal(probeKey, queryContext, { nonce })
   const response = await rpc

@@ -68,6 +68,11 @@ void t.test('with ACLs, any agent returns the manifest of any node to a token th
   fs.truncateSync(large, maxManifestBytes + 1)
   t.match(await request(s1, 'c1', deployer), { status: 500, text: /too large for a manifest/ })
 
+  c1.pause()
+  const startedAt = performance.now()
+  t.match(await request(s1, 'c1', deployer), { status: 503 })
+  t.ok(performance.now() - startedAt < 19_000, 'a frozen agent does not get the time of a scan')
+
   await c1.stop('SIGKILL')
   t.match(await request(s1, 'c1', deployer), { status: 503, text: /"c1" (cannot be reached|is not running)/ })
 })
