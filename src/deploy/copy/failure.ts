@@ -11,7 +11,6 @@ export interface Failure {
 
 // ssh exits with 255 for all its own errors, and sudo with 1, so only their messages name the cause.
 const loginDenied = /Permission denied \([a-z]|Too many authentication failures/
-const unknownHostKey = /Host key verification failed/
 const noSudo = /sudo: (?:command )?not found/
 const sudoDenied =
   /^sudo\S*: .*(?:is required|must have a tty|can't do that)|not in the sudoers|not allowed to|may not run sudo/m
@@ -35,7 +34,7 @@ export function diagnose(failure: Failure, { sudo, target }: Access, program: 'r
   // A jump host that denies the login also closes the connection, so these come before `noConnection`.
   if (loginDenied.test(output))
     return found('permission', 'ssh cannot log in', 'give ssh a key for the account, or name another with -user')
-  if (unknownHostKey.test(output))
+  if (output.includes('Host key verification failed'))
     return found('other', 'ssh does not trust the host key', 'verify the key, and add it to known_hosts')
   if (sudo && noSudo.test(output))
     return found('other', 'sudo is not installed on the machine', 'install sudo there, or deploy without -sudo')
