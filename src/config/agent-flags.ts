@@ -111,6 +111,12 @@ export const agentFlags: readonly AgentFlag[] = [
     help: 'Config file, or directory of .json, .json5 and .hcl files. Repeatable',
   },
   {
+    name: 'deploy-dir',
+    type: 'string',
+    placeholder: 'FOLDER',
+    help: 'After the other config paths, load FOLDER/common and FOLDER/hosts/NODE, which need not exist yet',
+  },
+  {
     name: 'config-format',
     type: 'string',
     placeholder: 'json|hcl',

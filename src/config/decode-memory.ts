@@ -6,7 +6,7 @@ import {
   type PreviousSettings,
 } from './decide/settings/previous-settings.js'
 import type { InheritedSettings } from './decide/settings/settings-state.js'
-import { currentPath, setupFilesIn } from './decide/settings/setup-files.js'
+import { currentPath, isDeployedFile, setupFilesIn } from './decide/settings/setup-files.js'
 import type { Disk } from './disk/disk.js'
 import { parseText, unreadFile } from './disk/read-file.js'
 import type { ConfigContent } from './read/content.js'
@@ -54,7 +54,9 @@ function parseRecord(record: PreviousSettings, disk: Disk): InheritedSettings {
     setup: record.setup,
     files: record.files.map(parse),
     missing: (record.missing ?? []).map(parse),
-    setupFiles: setupFilesIn(record).map(file => parse({ ...file, path: currentPath(file.path, disk.process.paths) })),
+    setupFiles: setupFilesIn(record)
+      .filter(file => !isDeployedFile(file.path, disk.process))
+      .map(file => parse({ ...file, path: currentPath(file.path, disk.process.paths) })),
   }
 }
 

@@ -19,8 +19,13 @@ export interface LastGoodStore {
 }
 
 export interface ConfigInput {
-  /** Files and directories in order, from `configPaths(flags)`. */
+  /** Files and directories, in merge order. */
   readonly paths: readonly string[]
+  /**
+   * Those of `paths` that a deployment fills. They may be empty, and may hold other files. They may also be missing,
+   * unless `-config-dir` names them.
+   */
+  readonly deployed?: readonly string[]
   readonly format?: ConfigFormat
   /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
   readonly partial?: boolean

@@ -4,6 +4,7 @@ import { cached } from './decide/computations.js'
 import { deciding, type Decision } from './decide/decide.js'
 import { lastGoodOf, noMemory, type Memory } from './decide/memory.js'
 import type { Cause } from './decide/occasion.js'
+import { mergeSettings, resolveOn } from './decide/settings/resolve-settings.js'
 import { decodeMemory } from './decode-memory.js'
 import { fileDiffers, listDifferences } from './disk/compare-disk.js'
 import { unscannedDisk, type Disk } from './disk/disk.js'
@@ -83,6 +84,13 @@ export class ConfigSource {
     const { roots } = this.#disk
     const named = roots.filter(({ listing }) => listing.folder).map(({ path }) => path)
     return [...new Set([...named, ...roots.flatMap(({ listing }) => listing.linked)])]
+  }
+
+  /** Returns the node name according to the files of the last scan, even if their settings are invalid. */
+  statedNodeName(): string {
+    const disk = this.#disk
+    const present = [...disk.files, ...disk.fragments].map(({ content }) => content)
+    return resolveOn(disk, mergeSettings({ present, missing: [] }, disk)).unvalidated.nodeName
   }
 
   /** The files of the last scan, by path. */

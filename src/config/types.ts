@@ -173,6 +173,8 @@ export interface ConfigFiles {
   /** The files and directories on the command line, and `-config-format`. */
   readonly paths: readonly string[]
   readonly format?: 'json' | 'hcl' | undefined
+  /** Those of `paths` that a deployment has filled completely. A file that they lack was deleted on purpose. */
+  readonly complete?: readonly string[]
   /** The files of private keys and secrets that the config files name. */
   readonly secretFiles: readonly string[]
 }

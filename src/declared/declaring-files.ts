@@ -15,12 +15,13 @@ export interface FileRecords {
 
 /**
  * Returns the files whose absence from a load proves nothing. A file counts as edited if the server still loads it, and
- * as deleted if the server still loads its directory and has found other files there.
+ * as deleted if the server still loads its directory and has found other files there, or the end of a deployment.
  */
 function missingFiles(recorded: readonly string[], { declared, files }: DeclaredLoad): readonly string[] {
   const states = new Map(files.map(file => [path.resolve(file.path), file.state]))
   const loadedPaths = new Set(declared.configFiles.paths.map(one => path.resolve(one)))
   const directories = new Set([...states.keys()].map(file => path.dirname(file)).filter(one => loadedPaths.has(one)))
+  for (const directory of declared.configFiles.complete ?? []) directories.add(path.resolve(directory))
   return recorded.filter(file =>
     states.has(file) ? states.get(file) === 'refused' : !directories.has(path.dirname(file)),
   )

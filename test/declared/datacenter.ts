@@ -3,7 +3,14 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { initializeAcls } from '../../src/acl/store/index.js'
 import { Catalog, memberAlive, memberLeft, membersFailed } from '../../src/catalog/index.js'
-import { agentFlags, ConfigSource, type LastGoodStore, type Settings, type Trigger } from '../../src/config/index.js'
+import {
+  agentFlags,
+  ConfigSource,
+  deployedAmong,
+  type LastGoodStore,
+  type Settings,
+  type Trigger,
+} from '../../src/config/index.js'
 import { Declarations } from '../../src/declared/index.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
@@ -76,8 +83,10 @@ export class TestServer {
   async start(isWatched = false): Promise<void> {
     const { catalog, clock, references, recursors } = this.datacenter
     await this.join()
+    const paths = this.configDirs.map(name => path.join(this.directory, name))
     this.#source = new ConfigSource({
-      paths: this.configDirs.map(name => path.join(this.directory, name)),
+      paths,
+      deployed: deployedAmong(paths),
       flags: parseFlags(agentFlags, [`-auto-reload-config=${isWatched}`, ...recursors.map(one => `-recursor=${one}`)]),
       hostname: this.name,
       lastGood: { all: () => [...this.lastGood].map(([file, text]) => ({ path: file, text })), set: () => undefined },

@@ -60,6 +60,22 @@ t.test('the files of the previous run count while there is no record of the decl
   t.strictSame(objects(dc), [])
 })
 
+for (const [revision, remaining] of [
+  ['two', []],
+  ['', all],
+] as const)
+  t.test(
+    `the last file of a deployed directory counts as deleted only if the copy has ended ("${revision}")`,
+    async t => {
+      const dc = await openDatacenter(t)
+      const server = dc.add({ ...web, 'common/data.json': data, 'hosts/a/REVISION': 'one' })
+      server.configDirs = ['conf', 'common', 'hosts/a']
+      await restart(server, {}, 500)
+      await restart(server, { 'common/data.json': undefined, 'hosts/a/REVISION': revision })
+      t.strictSame(objects(dc), remaining)
+    },
+  )
+
 const losses: Readonly<Record<string, (server: TestServer) => void>> = {
   'is no longer loaded': server => (server.configDirs = ['conf']),
   'is empty': server => {

@@ -7,6 +7,7 @@ import {
   isAboutBlankFile,
   configPaths,
   ConfigSource,
+  deployedAmong,
   expandEnvFlag,
   assertRoleSupported,
   machineInterfaces,
@@ -14,6 +15,7 @@ import {
   type ConfigLoad,
   type LastGoodStore,
   type Settings,
+  type SourceInput,
 } from '../../config/index.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { Logger } from '../../lib/telemetry/index.js'
@@ -21,6 +23,7 @@ import { platform } from '../../lib/platform/index.js'
 import { hasPersistedAgentToken } from './persisted-tokens.js'
 import type { AgentConfig } from '../../setup/index.js'
 import { openDataDir } from './data-dir.js'
+import { loadOwnPaths, type PathsLoad } from './own-paths.js'
 import { previousDataDirs, recordDataDir, usedDataDirs } from './previous-data-dir.js'
 import { readHistory } from './role-file.js'
 import { lacksSetup, withSetupCopies } from './setup-copies.js'
@@ -44,38 +47,23 @@ export interface StartConfig extends AgentConfig {
 export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): StartConfig {
   const flags = withConsentVariable(given)
   const format = configFormat(flagValue(flags, 'config-format'))
-  const paths = configPaths(flags)
   const at = clock.now()
   const startedAt = clock.monotonic()
   let known: () => Iterable<string> = () => []
-  const open = (lastGood: LastGoodStore, history = readHistory, withFlags = flags): ConfigSource =>
-    new ConfigSource({
-      paths,
-      flags: withFlags,
-      hostname: platform.hostName(),
-      interfaces: machineInterfaces,
-      lastGood,
-      knownServices: () => known(),
-      history,
-      ...(format !== undefined && { format }),
-      ...(flagIsSet(flags, expandEnvFlag.name) && { expandFrom: process.env }),
-    })
-  const attempt = (persistence?: Persistence): LoadAttempt => {
+  const open = (paths: readonly string[], lastGood: LastGoodStore, history = readHistory, withFlags = flags) =>
+    new ConfigSource({ ...inputOf(paths, withFlags), lastGood, knownServices: () => known(), history })
+  const attempt = (paths: readonly string[], persistence?: Persistence): LoadAttempt => {
     const registered = persistence?.restore().services.map(({ id }) => id) ?? []
     known = () => registered
     const bufferedLastGood = new BufferedLastGood(persistence?.lastGood.all() ?? [])
-    const source = open(bufferedLastGood)
-    return { source, bufferedLastGood, load: source.start(), persistence }
+    const source = open(paths, bufferedLastGood)
+    return { paths, source, bufferedLastGood, load: source.start(), persistence }
   }
-  const first = attempt()
-  const isDev = flagIsSet(flags, 'dev')
-  const dataDirFlag = flagValue(flags, 'data-dir')
-  const dataDirs = isDev ? [] : (isClean(first.load) ? usedDataDirs : previousDataDirs)(paths, first.load, dataDirFlag)
-  const restored = restore(dataDirs, dataDir => completeAttempt(first, openDataDir(dataDir, clock, log), attempt))
-  const { source, bufferedLastGood, load } = restored ?? first
+  const loaded = loadOwnPaths(flags, log, paths => loadPaths(paths, { flags, clock, log, attempt }))
+  const { paths, source, bufferedLastGood, load } = loaded
   const settings = settingsToStartWith(load)
   const { dataDir } = settings
-  const persistence = restored?.persistence ?? openPersistence(dataDir, flags, clock, log)
+  const persistence = loaded.persistence ?? openPersistence(dataDir, flags, clock, log)
   persistence.setNodeName(settings.nodeName)
   return {
     source,
@@ -89,6 +77,7 @@ export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): 
     },
     preview: (history, defaultFlags = {}) =>
       open(
+        paths,
         new BufferedLastGood(persistence.lastGood.all()),
         folder => ({ ...readHistory(folder), ...history }),
         withDefaults(flags, defaultFlags),
@@ -96,10 +85,42 @@ export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): 
     readHistory,
     hasPersistedAgentToken,
     persistLastGood: () => {
+      const isDev = flagIsSet(flags, 'dev')
       bufferedLastGood.flushTo(isDev ? persistence.lastGood : withSetupCopies(persistence.lastGood, dataDir, log))
-      if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)
+      if (!isDev && flagValue(flags, 'data-dir') === undefined) recordDataDir(configPaths(flags), load, log)
     },
   }
+}
+
+function inputOf(paths: readonly string[], flags: ParsedFlags): Omit<SourceInput, 'lastGood'> {
+  const format = configFormat(flagValue(flags, 'config-format'))
+  return {
+    paths,
+    deployed: deployedAmong(paths),
+    flags,
+    hostname: platform.hostName(),
+    interfaces: machineInterfaces,
+    ...(format !== undefined && { format }),
+    ...(flagIsSet(flags, expandEnvFlag.name) && { expandFrom: process.env }),
+  }
+}
+
+interface LoadDeps {
+  readonly flags: ParsedFlags
+  readonly clock: Clock
+  readonly log: Logger
+  readonly attempt: (paths: readonly string[], persistence?: Persistence) => LoadAttempt
+}
+
+/** Loads the files, with the last valid versions in the data directory if it has any. */
+function loadPaths(paths: readonly string[], { flags, clock, log, attempt }: LoadDeps): LoadAttempt {
+  const first = attempt(paths)
+  if (flagIsSet(flags, 'dev')) return first
+  const findDataDirs = isClean(first.load) ? usedDataDirs : previousDataDirs
+  const dataDirs = findDataDirs(configPaths(flags), first.load, flagValue(flags, 'data-dir'))
+  const attemptIn = (dataDir: string): LoadAttempt =>
+    completeAttempt(first, openDataDir(dataDir, clock, log), persistence => attempt(paths, persistence))
+  return restore(dataDirs, attemptIn) ?? first
 }
 
 const withConsentVariable = (flags: ParsedFlags): ParsedFlags =>
@@ -121,11 +142,8 @@ const withDefaults = (flags: ParsedFlags, defaults: Readonly<Record<string, stri
   values: new Map([...Object.entries(defaults).map(([name, value]) => [name, [value]] as const), ...flags.values]),
 })
 
-interface LoadAttempt {
-  readonly source: ConfigSource
+interface LoadAttempt extends PathsLoad {
   readonly bufferedLastGood: BufferedLastGood
-  readonly load: ConfigLoad
-  readonly persistence: Persistence | undefined
 }
 
 /** Loads the files a second time only if they need the persisted contents. */

@@ -1,4 +1,6 @@
+import fs from 'node:fs'
 import {
+  deployedAmong,
   loadWithoutMemory,
   keySourcePaths,
   machineInterfaces,
@@ -28,7 +30,8 @@ export async function examineConfiguration({ user, agent, ...source }: Configura
   readonly settings: Settings | undefined
   readonly findings: readonly DoctorResult[]
 }> {
-  const { settings: loaded, files, declared, diagnostics } = load(source)
+  const deployed = agent === undefined ? [] : deployedAmong(source.paths)
+  const { settings: loaded, files, declared, diagnostics } = load({ ...source, deployed })
   const denied = diagnostics.find(isDenied)
   const own = diagnostics.filter(one => !isDenied(one)).map(({ severity }) => severity)
   // A diagnostic may be due only to this command's lack of the agent's flags, environment or working directory.
@@ -46,17 +49,18 @@ export async function examineConfiguration({ user, agent, ...source }: Configura
       : agent === undefined
         ? 'no config directory was given, so the default settings are assumed'
         : 'the agent runs without configuration files'
+  const paths = source.paths.filter(one => !deployed.includes(one) || fs.existsSync(one))
   return {
     settings,
     findings: [
       ...(denied === undefined ? [] : [notChecked(denied)]),
-      ...(denied === undefined || severities.length > 0 ? [summary(source, where, severities)] : []),
+      ...(denied === undefined || severities.length > 0 ? [summary({ ...source, paths }, where, severities)] : []),
       ...unreadableByAgent({ ...read, paths: source.paths, keySources }, user).map(resultOf),
     ],
   }
 }
 
-const load = (source: Pick<SourceInput, 'paths' | 'expandFrom'>): ConfigLoad =>
+const load = (source: Pick<SourceInput, 'paths' | 'deployed' | 'expandFrom'>): ConfigLoad =>
   loadWithoutMemory({
     ...source,
     flags: { values: new Map(), positional: [] },

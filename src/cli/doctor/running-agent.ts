@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import type { Settings } from '../../config/index.js'
+import { deployedAmong, type Settings } from '../../config/index.js'
 import { fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
 import { errorCode } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
@@ -27,7 +27,9 @@ export async function agentDirectories(client: ApiClient): Promise<AgentDirector
     return undefined
   const config = paths.map(one => path.resolve(working, String(one)))
   const data = resolveIn(working, dataDir)
-  return [...config, data || working].some(isMissing) ? undefined : { working, config, data }
+  // Only the first deployment creates a node's directory.
+  const required = config.filter(one => !deployedAmong(config).includes(one))
+  return [...required, data || working].some(isMissing) ? undefined : { working, config, data }
 }
 
 const resolveIn = (directory: string, file: string): string => (file === '' ? '' : path.resolve(directory, file))

@@ -3,7 +3,7 @@ import type { CombineRules } from '../combine/combine.js'
 import type { Merged } from '../combine/merge.js'
 import { referenceDiagnostics, serviceOf } from '../combine/service-references.js'
 import type { ConfigLoad } from '../config-load.js'
-import { pathErrors, pathWarnings, type Disk } from '../disk/disk.js'
+import { completeDirectories, pathErrors, pathWarnings, type Disk } from '../disk/disk.js'
 import { pathsIn, withoutNamedFiles } from '../named-files.js'
 import { configFilesOf, mayNameSecretFiles } from '../private/config-files.js'
 import type { ConfigContent } from '../read/content.js'
@@ -57,7 +57,10 @@ export function reportLoad(outcome: Outcome, context: ReportContext): ConfigLoad
     declared: {
       ...removals.entries.declared,
       access: running?.access ?? new Map(),
-      configFiles: configFilesOf(process, choices.filter(mayNameSecrets).flatMap(contentsOf)),
+      configFiles: {
+        ...configFilesOf(process, choices.filter(mayNameSecrets).flatMap(contentsOf)),
+        complete: completeDirectories(disk),
+      },
     },
     files,
     revisionFiles: disk.revisionFiles,

@@ -16,12 +16,12 @@ export function fileDiffers(disk: Disk, file: string): boolean {
   if (found === undefined) return false
   const { root } = found
   const signature = entrySignature(found.path)
+  const name = path.basename(found.path)
+  if (root.listing.folder && name === revisionFileName && revisionDiffers(disk, root)) return true
   if (isFailingDirectory(root)) return signature !== undefined && errorDiffers(disk, root)
   const scanned = disk.byPath.get(found.path)
   if (scanned !== undefined) return signature !== scanned.signature
   if (!root.listing.folder) return false
-  const name = path.basename(found.path)
-  if (name === revisionFileName) return revisionDiffers(disk, root)
   if (!mayWarnAbout(name)) return false
   if (!disk.skipped.has(found.path)) return signature !== undefined
   // A directory, or a link to one, may have become a config file.
@@ -33,7 +33,10 @@ export function listDifferences(disk: Disk): readonly string[] {
   return disk.roots.flatMap(root => {
     const { listing } = root
     const names = listing.folder && listing.error === undefined ? namesIn(root.path) : undefined
-    if (names === undefined) return errorDiffers(disk, root) ? root.path : []
+    if (names === undefined) {
+      if (errorDiffers(disk, root)) return root.path
+      return listing.folder && revisionDiffers(disk, root) ? path.join(root.path, revisionFileName) : []
+    }
     // Join the directory only once, since there may be thousands of names.
     const prefix = path.join(root.path, ' ').slice(0, -1)
     const others = new Set(names.filter(name => !disk.byPath.has(prefix + name) && mayWarnAbout(name)))

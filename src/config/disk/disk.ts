@@ -1,6 +1,7 @@
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { memoize } from '../../lib/data/memoize.js'
 import { SecretValues } from '../../lib/text/secret-values.js'
+import { configPaths } from '../agent-flags.js'
 import { keysIn } from '../own-keys.js'
 import { pathLookup, type PathLookup } from '../path-lookup.js'
 import type { Expansion } from '../read/expand.js'
@@ -34,6 +35,8 @@ export interface Disk {
 /** What stays the same until the process exits. */
 export interface AgentProcess {
   readonly paths: readonly string[]
+  /** See `ConfigInput.deployed`. */
+  readonly deployed: readonly string[]
   readonly format: ConfigFormat | undefined
   readonly flags: ParsedFlags
   readonly flagSettings: FlagSettings
@@ -45,10 +48,11 @@ export interface AgentProcess {
 
 /** Returns the disk before its first scan. */
 export function unscannedDisk(input: ConfigInput): Disk {
-  const { paths, format, flags, hostname, interfaces, history, expandFrom } = input
+  const { paths, deployed = [], format, flags, hostname, interfaces, history, expandFrom } = input
   const secrets = new SecretValues()
   const process: AgentProcess = {
     paths,
+    deployed,
     format,
     flags,
     flagSettings: flagSettings(flags),
@@ -65,7 +69,7 @@ export function unscannedDisk(input: ConfigInput): Disk {
   for (const key of keysIn(process.flagSettings.last)) secrets.addKey(key)
   return {
     process,
-    roots: paths.map(unlistedRoot),
+    roots: paths.map(path => unlistedRoot(path, deployed.includes(path) && !configPaths(flags).includes(path))),
     files: [],
     byPath: new Map(),
     fragments: (flags.values.get('hcl') ?? []).map((text, i) => parseFragment(text, i, process)),
@@ -78,11 +82,22 @@ export function unscannedDisk(input: ConfigInput): Disk {
 /** The errors for the config paths themselves. */
 export const pathErrors = ({ roots }: Disk): readonly Diagnostic[] => roots.flatMap(root => root.listing.error ?? [])
 
-export function pathWarnings({ roots, revisionFiles }: Disk): readonly Diagnostic[] {
-  const empty = roots.filter(
-    ({ listing }) => listing.folder && listing.error === undefined && listing.files.length === 0,
-  )
+export function pathWarnings({ process, roots, revisionFiles }: Disk): readonly Diagnostic[] {
+  const empty = roots
+    .filter(({ listing }) => listing.folder && listing.error === undefined && listing.files.length === 0)
+    .filter(({ path }) => !process.deployed.includes(path))
   return [...empty.map(root => emptyFolderAt(root.path)), ...revisionFiles.flatMap(({ warning }) => warning ?? [])]
+}
+
+/** Returns the deployed directories if the last copy to them has ended, and otherwise none. */
+export function completeDirectories({
+  process,
+  revisionFiles,
+}: Pick<Disk, 'process' | 'revisionFiles'>): readonly string[] {
+  const hasEnded = revisionFiles.some(
+    ({ directory, revision }) => revision !== '' && process.deployed.includes(directory),
+  )
+  return hasEnded ? process.deployed : []
 }
 
 /** Whether a path stands for a value of `-hcl`. */

@@ -8,15 +8,20 @@ export interface Root {
   /** As it was given. The paths of its files start with it. */
   readonly path: string
   readonly resolved: string
+  /** Whether it counts as an empty directory until it is created. */
+  readonly isOptional: boolean
   /** If it has an error, its files are those of the last listing without one. */
   readonly listing: PathListing
 }
 
-export const unlistedRoot = (given: string): Root => ({
+export const unlistedRoot = (given: string, isOptional: boolean): Root => ({
   path: given,
   resolved: path.resolve(given),
+  isOptional,
   listing: { folder: false, files: [], linked: [], skipped: [] },
 })
+
+const absentDirectory: PathListing = { folder: true, files: [], linked: [], skipped: [] }
 
 export const isFailingDirectory = ({ listing }: Root): boolean => listing.folder && listing.error !== undefined
 
@@ -26,7 +31,9 @@ export const isFailingDirectory = ({ listing }: Root): boolean => listing.folder
  */
 export function listRoot(root: Root, format: ConfigFormat | undefined, isRequested: boolean): Root {
   const before = root.listing
-  const now = listPath(root.path, format)
+  const found = listPath(root.path, format)
+  const isAbsent = root.isOptional && found.error?.code === 'missing' && (isRequested || before.files.length === 0)
+  const now = isAbsent ? absentDirectory : found
   const isEmptied = now.folder && now.files.length === 0 && before.files.length > 0 && now.identity !== before.identity
   const error = now.error ?? (isEmptied && !isRequested ? replacedAt(root.path) : undefined)
   return { ...root, listing: error === undefined ? now : { ...before, error } }
@@ -75,7 +82,7 @@ function isReplaced({ path: given, listing }: Root): boolean {
   if (listing.error !== undefined) return true
   const stats = tryStat(given)
   if (!listing.folder) return stats?.isFile() !== true
-  return stats === undefined || identityOf(stats) !== listing.identity
+  return (stats && identityOf(stats)) !== listing.identity
 }
 
 /** After a rename that changes only the letter case, Windows and macOS find the file under both names. */

@@ -6,8 +6,7 @@ import { sameData } from '../../lib/data/plain-data.js'
 import { pathLookup } from '../path-lookup.js'
 import { skippedAt, type ListedFile } from '../read/listing.js'
 import { readRevisionFiles } from '../read/revision-file.js'
-import type { ConfigFormat } from '../read/syntax/index.js'
-import type { Disk } from './disk.js'
+import { completeDirectories, type Disk } from './disk.js'
 import { entrySignature, missingFile, readFile, withCurrentReferences, type DiskFile } from './read-file.js'
 import { addNames, isFailingDirectory, listRoot, locate, mayOverlap, type Root } from './roots.js'
 
@@ -25,6 +24,8 @@ interface ScanContext {
   readonly previous: Disk
   readonly changed: Changed
   readonly earlier: EarlierLoads
+  /** The directories to which a copy has ended since the previous scan. */
+  readonly justDeployed: readonly string[]
 }
 
 type Files = Pick<Disk, 'roots' | 'files' | 'byPath' | 'skipped'>
@@ -37,7 +38,8 @@ export function* scan(previous: Disk, changed: Changed, earlier: EarlierLoads): 
   // A deployment writes its revision last, so every file that is examined after this read is at least as new.
   const read = readRevisionFiles(process.paths)
   const revisionFiles = sameData(read, previous.revisionFiles) ? previous.revisionFiles : read
-  const context = { previous, changed, earlier }
+  const justDeployed = revisionFiles === previous.revisionFiles ? [] : completeDirectories({ process, revisionFiles })
+  const context = { previous, changed, earlier, justDeployed }
   const common = { process, revisionFiles, lookup: pathLookup() }
   if (changed === 'all' || revisionFiles !== previous.revisionFiles) {
     const expandAgain = (file: DiskFile): DiskFile => withCurrentReferences(file, process)
@@ -74,22 +76,25 @@ function* scanChanged(changed: ReadonlySet<string>, context: ScanContext): Work<
   yield* visiting(pathsOf(changed, roots), readKnown, filesPerSlice)
   if (!files.every(file => file !== undefined)) return undefined
   const byPath = OverlayMap.of(previous.byPath, found)
-  return { roots, files, byPath, skipped: skippedEntries(roots, previous.skipped, format) }
+  return { roots, files, byPath, skipped: skippedEntries(roots, previous.skipped, previous.process) }
 }
 
 /** Lists all roots, and reads the files that are new, have another signature or are among the changed ones. */
 function* scanAll(context: ScanContext, finish: (file: DiskFile) => DiskFile): Work<Files> {
   const { previous, changed } = context
-  const { format } = previous.process
-  const listed = previous.roots.map(root => listRoot(root, format, changed === 'all'))
+  const listed = previous.roots.map(root => listAgain(root, context))
   const forced = changed === 'all' ? new Set<string>() : pathsOf(changed, listed)
   const scanned: ScannedRoot[] = []
   for (const root of listed) scanned.push(yield* scanRoot(root, forced, context))
   const roots = scanned.map(({ root }) => root)
   const files = distinctFiles(scanned).map(finish)
   const byPath = new Map(files.map(file => [file.path, file]))
-  return { roots, files, byPath, skipped: skippedEntries(roots, new Map(), format) }
+  return { roots, files, byPath, skipped: skippedEntries(roots, new Map(), previous.process) }
 }
+
+/** Like a requested reload, the end of a deployment confirms that a directory is meant to be empty. */
+const listAgain = (root: Root, { previous, changed, justDeployed }: ScanContext): Root =>
+  listRoot(root, previous.process.format, changed === 'all' || justDeployed.includes(root.path))
 
 interface ScannedRoot {
   readonly root: Root
@@ -97,7 +102,7 @@ interface ScannedRoot {
 }
 
 function* scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext): Work<ScannedRoot> {
-  const { previous, changed } = context
+  const { previous } = context
   if (isFailingDirectory(root)) return withPreviousFiles(root, previous)
   const files: DiskFile[] = []
   const gone = new Set<ListedFile>()
@@ -110,7 +115,7 @@ function* scanRoot(root: Root, forced: ReadonlySet<string>, context: ScanContext
   yield* visiting(root.listing.files, read, filesPerSlice)
   if (gone.size === 0) return { root, files }
   // The files may be gone because their directory has just disappeared.
-  const relisted = listRoot(root, previous.process.format, changed === 'all')
+  const relisted = listAgain(root, context)
   return isFailingDirectory(relisted) ? withPreviousFiles(relisted, previous) : { root: without(root, gone), files }
 }
 
@@ -159,13 +164,15 @@ function distinctFiles(scanned: readonly ScannedRoot[]): readonly DiskFile[] {
 }
 
 /** The entries in `known` are not examined again. */
-function skippedEntries(roots: readonly Root[], known: Disk['skipped'], format: ConfigFormat | undefined) {
+function skippedEntries(roots: readonly Root[], known: Disk['skipped'], { format, deployed }: Disk['process']) {
   const entries = roots.flatMap(root => root.listing.skipped.map(name => path.join(root.path, name)))
   const readByOtherRoots = new Set(roots.flatMap(({ resolved }) => [resolved, path.dirname(resolved)]))
+  const inDeployed = new Set(deployed.map(directory => path.resolve(directory)))
   return new Map(
     entries.map(entry => {
       if (known.has(entry)) return [entry, known.get(entry)]
-      return [entry, readByOtherRoots.has(path.resolve(entry)) ? undefined : skippedAt(entry, format)]
+      const isExpected = readByOtherRoots.has(path.resolve(entry)) || inDeployed.has(path.resolve(entry, '..'))
+      return [entry, isExpected ? undefined : skippedAt(entry, format)]
     }),
   )
 }

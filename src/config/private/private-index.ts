@@ -82,9 +82,13 @@ export class PrivateIndex {
       this.#roots.set(dataDir, identityAt(dataDir))
       this.#addData(dataDir, '')
     }
-    for (const one of paths)
-      if (statOf(one)?.isDirectory() === true) this.#addConfigDirectory(one)
+    for (const one of paths) {
+      const stats = statOf(one)
+      if (stats?.isDirectory() === true) this.#addConfigDirectory(one)
       else this.#addFile(one, config)
+      // A deployment may create this directory.
+      if (stats === undefined) this.#roots.set(one, identityAt(one))
+    }
     for (const file of secretFiles) this.#addFile(file, secret)
     for (const directory of this.#directories.values())
       for (const { name } of entriesOf(directory.path)) {

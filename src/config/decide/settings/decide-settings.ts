@@ -18,7 +18,7 @@ import { inheritSettings, inheritSetup } from './inherit-settings.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
 import { mergeSettings, resolveSettings, retainedIn } from './resolve-settings.js'
 import type { Resolution, RunningSettings, SettingsState, SetupState } from './settings-state.js'
-import { isSetupFile, retainedWarning } from './setup-files.js'
+import { isDeployedFile, isSetupFile, retainedWarning } from './setup-files.js'
 
 export interface SettingsContext {
   readonly disk: Disk
@@ -97,6 +97,7 @@ function accept(before: SettingsState, proposal: Proposal, settings: Settings, d
   const { present, missing, merged, resolved, live } = resolution
   const { command } = setup
   const { running } = before
+  const own = [...missing, ...present].filter(({ file }) => !isDeployedFile(file, disk.process))
   return {
     ...before,
     running: {
@@ -110,7 +111,7 @@ function accept(before: SettingsState, proposal: Proposal, settings: Settings, d
     heldBy: undefined,
     scriptsEnabled: enablesScripts(resolution.merged.value),
     diagnostics: resolved.diagnostics,
-    setup: { command, files: [...missing, ...present].filter(({ file }) => isSetupFile(file, command)) },
+    setup: { command, files: own.filter(({ file }) => isSetupFile(file, command)) },
     resolution,
     record: running?.merged === merged ? before.record : recordOf(proposal, command, disk),
   }

@@ -11,7 +11,7 @@ import { isRejected, type Choice } from '../versions.js'
 import { changedKeys, exposureOf, isUnusable, securityOf, unsafeToStart } from './guards.js'
 import { mergeSettings, resolveOn } from './resolve-settings.js'
 import type { InheritedSettings, Resolution, RunningSettings, SettingsState, SetupState } from './settings-state.js'
-import { isInitFile, isSetupFile } from './setup-files.js'
+import { isDeployedFile, isInitFile, isSetupFile } from './setup-files.js'
 
 /** Finds out whether `muster init` or `muster join` has set up this machine, and which setup files it had. */
 export function inheritSetup(before: SettingsState, present: readonly ConfigContent[], disk: Disk): SetupState {
@@ -22,8 +22,9 @@ export function inheritSetup(before: SettingsState, present: readonly ConfigCont
   const known = setupFiles.filter(({ file }) => isSetupFile(file, (recorded ?? 'init') === 'init' ? 'init' : 'join'))
   const merged = mergeSettings({ present, missing: known }, disk)
   const history = environment.history?.(new SettingsReader(merged).text('data_dir'))
+  const own = present.filter(({ file }) => !isDeployedFile(file, disk.process))
   let { command } = before.setup
-  if (recorded === 'init' || [...known, ...present].some(isInitFile)) command = 'init'
+  if (recorded === 'init' || [...known, ...own].some(isInitFile)) command = 'init'
   else if (recorded === 'join' || hasJoined(history, merged.value)) command = 'join'
   return { command, files: known.filter(({ file }) => isSetupFile(file, command)) }
 }

@@ -8,6 +8,7 @@ import { platform } from '../../../lib/platform/index.js'
 import { shellWord } from '../../../lib/text/shell-word.js'
 import { initFileName } from '../../../model/cluster-init.js'
 import { merge, type SettingsSource } from '../../combine/merge.js'
+import type { AgentProcess } from '../../disk/disk.js'
 import type { ConfigContent } from '../../read/content.js'
 import type { Diagnostic } from '../../types.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
@@ -21,6 +22,13 @@ const fileNames: Readonly<Record<Setup, readonly string[]>> = {
 
 export const isSetupFile = (file: string, setup: Setup = 'init'): boolean =>
   fileNames[setup].includes(path.basename(file))
+
+/**
+ * Whether a file belongs to a deployment, which may delete it whatever its name. `muster init` writes to the first
+ * directory, so that directory never counts.
+ */
+export const isDeployedFile = (file: string, { paths, deployed }: AgentProcess): boolean =>
+  deployed.some(directory => directory !== paths[0] && path.resolve(directory) === path.resolve(file, '..'))
 
 /** The setup files in a record, whether they were missing or not. */
 export const setupFilesIn = (record: PreviousSettings | undefined): PreviousSettings['files'] =>
