@@ -28,7 +28,7 @@ async function emulate(t: Test): Promise<void> {
 
 t.test('the arm64 Debian package installs, runs and can be purged', { skip: withoutArm64('_arm64.deb') }, async t => {
   await emulate(t)
-  const root = await mountOverlay(t, await debianRoot('debian-arm64', ['--arch=arm64', '--include=libatomic1']))
+  const root = await mountOverlay(t, await debianRoot('debian-arm64', ['--arch=arm64', '--include=libatomic1,rsync']))
   const inside = (...command: string[]): string[] => ['--mount', '--net', '--pid', '--fork', 'chroot', root, ...command]
   const get = async (...command: string[]): Promise<string> => {
     const { code, out, err } = await run('unshare', inside(...command), { timeout: 300_000 })

@@ -97,6 +97,17 @@ async function failingStart(t: Test, machine: Machine): Promise<void> {
   await machine.get('rm /etc/muster/pid.json5 && muster ready -wait=60s')
 }
 
+/** Writes what a deployment would, and waits until the agent runs it. */
+async function deployByHand(t: Test, machine: Machine, node: string): Promise<void> {
+  const directory = `/etc/muster-deploy/hosts/${node}`
+  await machine.get(`set -e; mkdir -p ${directory} && cd ${directory}
+    echo '{ service: { name: "deployed" } }' > a.json5 && echo one > REVISION`)
+  t.match(await machine.sh('muster status -revision=one -wait=60s'), { code: 0 })
+  t.match(await machine.get('muster services'), /deployed .*a\.json5:1/)
+  t.match(await machine.sh(`runuser -u nobody cat ${directory}/a.json5`), { err: /Permission denied/ })
+  await machine.get(`rm ${directory}/* && muster reload`)
+}
+
 t.test('the Debian package installs a systemd service that runs the agent as the user muster', async t => {
   const machine = await bootMachine(t)
   const deb = '/root/muster.deb'
@@ -124,6 +135,12 @@ t.test('the Debian package installs a systemd service that runs the agent as the
       await machine.get('stat -c %U:%G:%a /etc/muster /etc/muster/00-agent.json5'),
       'root:muster:2750\nroot:muster:640',
     )
+  })
+
+  await t.test('the packaged agent loads the deployed directory of its node name without a restart', async t => {
+    t.match(await machine.get('dpkg-query --show --showformat=\\${Depends} muster'), /\brsync\b/)
+    t.match((await machine.sh('muster doctor')).out, /^ok +configuration: .* \/etc\/muster-deploy\/hosts\/mine$/m)
+    await deployByHand(t, machine, 'mine')
   })
 
   await t.test('an upgrade does not restart the agent into an error, and reports why', async t => {
@@ -194,6 +211,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
     t.equal((await machine.sh('pidof node etcd')).out, '')
     await machine.get('rm /etc/muster/[!0]*')
     t.match((await machine.sh('dpkg --purge muster')).err, /data is left in \/var\/lib\/muster/)
+    t.not((await machine.sh('test -e /etc/muster-deploy')).code, 0)
     const after = await files(machine)
     t.strictSame(
       after.filter(file => !before.includes(file) && !file.startsWith('/var/lib/muster/')),
@@ -208,11 +226,18 @@ t.test('upgrading the Debian package from the previous release preserves edited 
   machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')
   await machine.get('dpkg --install /root/older.deb && muster ready -wait=60s && muster kv put greeting hello')
   machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster" }')
+  const deployed = `/etc/muster-deploy/common /etc/muster-deploy/hosts/${await machine.get('uname -n')}`
+  await machine.get(`install -d -g muster -m 750 /etc/muster-deploy /etc/muster-deploy/hosts ${deployed}`)
+  machine.write('/etc/default/muster', `MUSTER_OPTIONS=${deployed.replaceAll('/etc', '-config-dir=/etc')}\n`)
   const before = await machine.get('head /etc/muster/*')
   await machine.get('dpkg --install /root/muster.deb < /dev/null && muster ready -wait=60s')
   t.equal(await machine.get('head /etc/muster/*'), before)
   t.equal(await machine.get('stat -c %U:%G:%a /etc/muster'), 'root:muster:2750')
   t.equal(await machine.get('muster kv get greeting'), 'hello')
+  t.match(
+    (await machine.sh('muster doctor')).out,
+    new RegExp(`^ok +configuration: .* in /etc/muster ${deployed}$`, 'm'),
+  )
 })
 
 t.test('lintian finds no error in the Debian package', async t => {
@@ -228,6 +253,7 @@ t.test('the release archive runs as a service after the documented steps', async
   const blocks = fencedBlocks(fs.readFileSync('docs/install-and-upgrade.md', 'utf8'), 'sh')
   await machine.get(`set -e; cd /root\n${blocks.find(({ text }) => text.startsWith('tar '))?.text ?? 'false'}`)
   await tour(t, machine)
+  await deployByHand(t, machine, await machine.get('uname -n'))
   t.equal(
     await machine.get('systemctl is-enabled muster && systemd-analyze verify muster-template@a.service 2>&1'),
     'enabled',

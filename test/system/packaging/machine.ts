@@ -26,7 +26,7 @@ export interface Machine {
 /** The programs of the tutorial, and those that muster recommends or integrates with. */
 const packages = [
   ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils', 'iproute2'],
-  ...['dnsmasq', 'unbound', 'bind9', 'sudo', 'libatomic1'],
+  ...['dnsmasq', 'unbound', 'bind9', 'sudo', 'libatomic1', 'rsync'],
   // debootstrap does not resolve the virtual package through which Ansible depends on the last one.
   ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
 ]

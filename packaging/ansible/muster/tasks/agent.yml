@@ -80,7 +80,7 @@
       # Needed for a rolling upgrade from 0.8.0, which has no -dry-run.
       muster agent -help 2>&1 | grep -q -e -dry-run || exit 0
       set -a && { [ ! -e /etc/default/muster ] || . /etc/default/muster; }
-      runuser -u muster -- muster agent -config-dir=/etc/muster $MUSTER_OPTIONS -dry-run
+      runuser -u muster -- muster agent -config-dir=/etc/muster -deploy-dir=/etc/muster-deploy $MUSTER_OPTIONS -dry-run
     chdir: /var/lib/muster
   changed_when: false
   when: not ansible_check_mode
