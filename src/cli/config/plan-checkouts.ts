@@ -1,21 +1,18 @@
 import {
   compareTarget,
-  deploymentStages,
   diagnosticJson,
   expandEnvFlag,
-  hostChanges,
-  hostDifference,
   hostTargets,
   lostServices,
   maskExpanded,
-  OtherFiles,
+  mergeDiagnostics,
   restartJson,
   serviceNames,
   singleTarget,
-  stageConflicts,
   type Diagnostic,
   type PlanTarget,
 } from '../../config/index.js'
+import { deploymentStages, hostChanges, hostDifference, OtherFiles, stageConflicts } from '../../deploy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
@@ -23,7 +20,6 @@ import type { Io } from '../output/io.js'
 import { allDiagnostics } from './all-diagnostics.js'
 import type { ChangeReport, OnHosts } from './changes.js'
 import { expansionOf } from './expansion.js'
-import { mergeDiagnostics } from './merge-diagnostics.js'
 import { withRootAdvice } from './permission.js'
 
 const layoutHint = 'subdirectories are not compared; if each machine has one, pass -hosts and -shared'

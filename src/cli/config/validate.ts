@@ -7,6 +7,7 @@ import {
   diagnosticText,
   expandEnvFlag,
   insecurePortErrors,
+  mergeDiagnostics,
   report,
   reporters,
   validatePaths,
@@ -21,7 +22,6 @@ import { painter, severityPainter, type Paint } from '../output/style.js'
 import { userFlag } from './agent-user.js'
 import { allDiagnostics } from './all-diagnostics.js'
 import { expansionOf } from './expansion.js'
-import { mergeDiagnostics } from './merge-diagnostics.js'
 import { withRootAdvice } from './permission.js'
 import { printable } from '../../lib/text/printable.js'
 import { count } from '../../lib/text/count.js'

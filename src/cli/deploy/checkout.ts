@@ -4,27 +4,31 @@ import fs from 'node:fs'
 import path from 'node:path'
 import {
   compareTarget,
-  declaredNames,
-  hostChanges,
-  hostDifference,
   isConfigFile,
-  OtherFiles,
+  mergeDiagnostics,
   report,
   validatePaths,
   type Diagnostic,
   type Highlight,
-  type Host,
   type PlanTarget,
 } from '../../config/index.js'
+import {
+  declaredNames,
+  hostChanges,
+  hostDifference,
+  OtherFiles,
+  unusable,
+  writeFiles,
+  type Host,
+  type TreeFile,
+  type Trees,
+} from '../../deploy/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { shortCommit } from '../../model/revision.js'
 import { allDiagnostics } from '../config/all-diagnostics.js'
-import { mergeDiagnostics } from '../config/merge-diagnostics.js'
-import { unusable, type TreeFile, type Trees } from './trees.js'
-import { writeFiles } from './write-files.js'
 
 /** How the files begin that Git LFS and git-crypt store in place of the real ones. */
 const filteredContent = /^(?:version https:\/\/git-lfs\.github\.com\/|\0GITCRYPT\0)/

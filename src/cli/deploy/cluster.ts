@@ -1,5 +1,14 @@
 // What a deployment reads from the cluster.
-import type { HostStatus, LiveInstance, LiveServices } from '../../config/index.js'
+import {
+  hostStatus,
+  isEmptyRevision,
+  pendingEvidence,
+  type HostStatus,
+  type LiveInstance,
+  type LiveServices,
+  type Member,
+  type Portion,
+} from '../../deploy/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { pause } from '../../lib/async/pause.js'
@@ -17,7 +26,6 @@ import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
 import { waitForStatus } from '../status/wait.js'
-import { hostStatus, isEmptyRevision, pendingEvidence, type Member, type Portion } from './host-status.js'
 
 /** Each list of the status holds 1,000 entries, and one host can have 16 in each. */
 const hostsPerRequest = 50

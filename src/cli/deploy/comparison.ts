@@ -1,12 +1,16 @@
 // Combines what git and the fleet status know about each host.
-import type { Host, HostStatus } from '../../config/index.js'
+import {
+  Git,
+  readBases,
+  Trees,
+  unknownStatus,
+  type Host,
+  type HostStatus,
+  type Repository,
+} from '../../deploy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { Checkout } from './checkout.js'
 import type { Context } from './context.js'
-import { Git } from './git.js'
-import { readBases, type Repository } from './history.js'
-import { unknownStatus } from './host-status.js'
-import { Trees } from './trees.js'
 
 /** A commit of the repository in the working directory. */
 export interface OpenCommit extends Repository {

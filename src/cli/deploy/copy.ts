@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { revisionFileName } from '../../config/index.js'
+import { writeFiles, type Trees } from '../../deploy/index.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
 import { platform } from '../../lib/platform/index.js'
@@ -11,8 +12,6 @@ import { failureOf, startChild } from '../../lib/process/child.js'
 import type { Io } from '../output/io.js'
 import type { Checkout } from './checkout.js'
 import { isPlainName, type DeployOptions } from './options.js'
-import type { Trees } from './trees.js'
-import { writeFiles } from './write-files.js'
 
 /** A copy may take this long, or as long as `-wait` if that is longer. */
 const maxCopyMs = 600_000

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { selectHosts } from '../../config/index.js'
+import { selectHosts } from '../../deploy/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'

@@ -1,4 +1,4 @@
-import { hostList, type Loss } from '../../config/index.js'
+import { hostList, type Loss } from '../../deploy/index.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'

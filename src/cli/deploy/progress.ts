@@ -1,5 +1,5 @@
 // Records what a deployment has done, and prints it as it happens.
-import type { Host, Loss, Objection } from '../../config/index.js'
+import type { Host, Loss, Objection } from '../../deploy/index.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { capitalized } from '../../lib/text/capitalized.js'
 import { count } from '../../lib/text/count.js'

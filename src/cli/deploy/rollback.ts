@@ -1,5 +1,5 @@
 // Builds the command that undoes a deployment which has stopped halfway.
-import { decideDeployment, hostsMatching, servicesAtRisk, type Host, type HostStatus } from '../../config/index.js'
+import { decideDeployment, hostsMatching, servicesAtRisk, type Host, type HostStatus } from '../../deploy/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'

@@ -1,5 +1,11 @@
 // Performs the stages of a deployment, as `decideDeployment` orders them.
-import { decideDeployment, servicesAtRisk, type DeploymentFacts, type HostSelection } from '../../config/index.js'
+import {
+  decideDeployment,
+  isAlive,
+  servicesAtRisk,
+  type DeploymentFacts,
+  type HostSelection,
+} from '../../deploy/index.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorCode } from '../../lib/errors.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
@@ -9,7 +15,6 @@ import { Cluster } from './cluster.js'
 import { compareHosts, type OpenCommit } from './comparison.js'
 import type { Context } from './context.js'
 import { copyTo } from './copy.js'
-import { isAlive } from './host-status.js'
 import type { DeployLock } from './lock.js'
 import type { Progress } from './progress.js'
 

@@ -1,5 +1,5 @@
 // The end of the output: which hosts run what, as text and as JSON.
-import { hostList, type Host } from '../../config/index.js'
+import { hostList, type Host } from '../../deploy/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { count } from '../../lib/text/count.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'

@@ -1,8 +1,7 @@
 // Reduces the configuration of a host to what decides about names in DNS.
-import { isDomainName } from '../../../lib/net/domain-name.js'
-import { isTemplate, type QueryData } from '../../../model/queries/query.js'
-import type { Origin, ServiceDefinition } from '../../types.js'
-import type { ConfigVersion } from '../version.js'
+import { isDomainName } from '../../lib/net/domain-name.js'
+import { isTemplate, type QueryData } from '../../model/queries/query.js'
+import type { ConfigVersion, Origin, ServiceDefinition } from '../../config/index.js'
 
 type StringMap = Readonly<Record<string, string>>
 

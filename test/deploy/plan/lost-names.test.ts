@@ -1,7 +1,7 @@
 import assert from 'node:assert'
 import t from 'tap'
-import fc from '../../../support/fast-check.js'
-import { propertyRuns } from '../../../support/property-runs.js'
+import fc from '../../support/fast-check.js'
+import { propertyRuns } from '../../support/property-runs.js'
 import { base, decide, hostOf, liveInstances, type Fleet, type Situation } from './support.js'
 
 const allowing = (...allowedRemovals: string[]) => ({ base: { ...base, allowedRemovals } })

@@ -4,19 +4,24 @@ import { readAtMost } from '../../lib/data/read-at-most.js'
 import { MusterError } from '../../lib/errors.js'
 import { spawn, type ChildProcess } from '../../lib/process/spawn.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
-import type { Io } from '../output/io.js'
 
 export interface GitObject {
   readonly id: string
   readonly content: Buffer
 }
 
+/** Where git runs. */
+export interface Place {
+  readonly cwd: string
+  readonly env: NodeJS.ProcessEnv
+}
+
 export class Git {
-  readonly #io: Pick<Io, 'cwd' | 'env'>
+  readonly #io: Place
   readonly #signal: AbortSignal
   #reader: ObjectReader | undefined
 
-  constructor(io: Pick<Io, 'cwd' | 'env'>, signal: AbortSignal) {
+  constructor(io: Place, signal: AbortSignal) {
     this.#io = io
     this.#signal = signal
   }

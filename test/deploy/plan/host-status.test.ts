@@ -1,6 +1,6 @@
 import t from 'tap'
 import { memberLeft, membersFailed, publishDigest, register, setOrigin } from '../../../src/catalog/index.js'
-import { hostStatus, pendingEvidence } from '../../../src/cli/deploy/host-status.js'
+import { hostStatus, pendingEvidence } from '../../../src/deploy/plan/host-status.js'
 import type { DeploymentReport, Finding } from '../../../src/fleet/index.js'
 import type { Problem } from '../../../src/lib/problem.js'
 import { hours } from '../../../src/lib/time/duration.js'

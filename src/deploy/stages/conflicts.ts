@@ -1,6 +1,6 @@
-import { addTo, grouped } from '../../../lib/data/grouped.js'
-import { listAtMost } from '../../../lib/text/list-at-most.js'
-import type { Diagnostic } from '../../types.js'
+import { addTo, grouped } from '../../lib/data/grouped.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
+import type { Diagnostic } from '../../config/index.js'
 import type { HostChanges } from './batches.js'
 import type { Stages } from './stages.js'
 

@@ -1,5 +1,5 @@
-import { memoize } from '../../../lib/data/memoize.js'
-import { matchesWildcard } from '../../../lib/text/wildcard.js'
+import { memoize } from '../../lib/data/memoize.js'
+import { matchesWildcard } from '../../lib/text/wildcard.js'
 import { stageConflicts } from '../stages/conflicts.js'
 import type { Stages } from '../stages/stages.js'
 import { instanceNames, lower } from './declared-names.js'

@@ -1,7 +1,7 @@
 // Divides the hosts of a deployment into stages.
-import { chunks } from '../../../lib/data/chunks.js'
-import { grouped } from '../../../lib/data/grouped.js'
-import type { ServiceQuery } from '../../../model/queries/query.js'
+import { chunks } from '../../lib/data/chunks.js'
+import { grouped } from '../../lib/data/grouped.js'
+import type { ServiceQuery } from '../../model/queries/query.js'
 import type { HostChanges } from '../stages/batches.js'
 import { declaredData } from '../stages/definitions.js'
 import { deploymentStages, type Stages } from '../stages/stages.js'

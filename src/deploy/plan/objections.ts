@@ -1,8 +1,8 @@
 // What must stop a deployment before its first copy, apart from lost names, and what the user should know about it.
-import { grouped } from '../../../lib/data/grouped.js'
-import { listAtMost } from '../../../lib/text/list-at-most.js'
-import { shortCommit } from '../../../model/revision.js'
-import type { Diagnostic } from '../../types.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { listAtMost } from '../../lib/text/list-at-most.js'
+import { shortCommit } from '../../model/revision.js'
+import type { Diagnostic } from '../../config/index.js'
 import type { Host, HostSelection } from './types.js'
 
 export type Objection = Pick<Diagnostic, 'severity' | 'message' | 'hint'>

@@ -1,8 +1,8 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { declaredNames, servicesAtRisk, type LiveInstance } from '../../../../src/config/index.js'
-import { ConfigVersion } from '../../../../src/config/plan/version.js'
-import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { declaredNames, servicesAtRisk, type LiveInstance } from '../../../src/deploy/index.js'
+import { ConfigVersion } from '../../../src/config/plan/version.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { decide, hostOf } from './support.js'
 
 /** The names of the server `S` with this configuration. */

@@ -1,9 +1,7 @@
 // Reduces the comparison of one host to the names that decide its stage.
 import path from 'node:path'
-import { isInside } from '../../../lib/fs/paths.js'
-import type { Change, Comparison } from '../compare.js'
-import { serviceNames } from '../service-names.js'
-import type { PlanTarget } from '../targets.js'
+import { isInside } from '../../lib/fs/paths.js'
+import { serviceNames, type Change, type Comparison, type PlanTarget } from '../../config/index.js'
 import { checkName, declaredData, definitionsOf, serviceName, watchName, type Definition } from './definitions.js'
 import type { OtherFiles } from './other-files.js'
 

@@ -1,8 +1,8 @@
-import { grouped } from '../../../lib/data/grouped.js'
-import { MusterError } from '../../../lib/errors.js'
-import { didYouMean } from '../../../lib/text/hint.js'
-import { nearest } from '../../../lib/text/nearest.js'
-import { hasWildcard, matchesWildcard } from '../../../lib/text/wildcard.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { MusterError } from '../../lib/errors.js'
+import { didYouMean } from '../../lib/text/hint.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { hasWildcard, matchesWildcard } from '../../lib/text/wildcard.js'
 import { lower } from './declared-names.js'
 import type { HostSelection } from './types.js'
 

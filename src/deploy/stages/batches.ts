@@ -1,5 +1,5 @@
-import { addTo } from '../../../lib/data/grouped.js'
-import { compareText } from '../../../lib/text/text-order.js'
+import { addTo } from '../../lib/data/grouped.js'
+import { compareText } from '../../lib/text/text-order.js'
 import { declaredData, hostName } from './definitions.js'
 
 /** What a commit does to one host. A change has the same name on all hosts, such as `service web`. */

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { nextTurn } from '../../lib/async/next-turn.js'
-import type { TreeFile } from './trees.js'
+import type { TreeFile } from '../git/trees.js'
 
 const filesPerTurn = 200
 

@@ -1,5 +1,5 @@
 // Reads what a deployment needs to know about one host from the fleet status. Pure.
-import type { HostStatus } from '../../config/index.js'
+import type { HostStatus } from './types.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unmetTexts, type AgentGroup, type FleetStatus } from '../../model/fleet-status.js'
 

@@ -1,12 +1,17 @@
 // Names definitions so loosely that the same thing has the same name on every host, and finds the files that they use.
 import path from 'node:path'
-import { startsProgram } from '../../../checks/schema/index.js'
-import { allChecks } from '../../complete/index.js'
-import { wordsOf } from '../../named-files.js'
-import { formValues } from '../../read/value-forms.js'
-import type { CheckDefinition, Declared, DeclaredWatch, ServiceDefinition } from '../../types.js'
-import { leavesOf } from '../leaves.js'
-import type { ConfigVersion } from '../version.js'
+import { startsProgram } from '../../checks/schema/index.js'
+import {
+  allChecks,
+  formValues,
+  leavesOf,
+  wordsOf,
+  type CheckDefinition,
+  type ConfigVersion,
+  type Declared,
+  type DeclaredWatch,
+  type ServiceDefinition,
+} from '../../config/index.js'
 
 /** The one name of all keys, queries, external nodes and ACL objects. */
 export const declaredData = 'declared data'

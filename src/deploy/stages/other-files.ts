@@ -1,13 +1,16 @@
 // Compares the files that a host receives but does not load as configuration, such as scripts.
 import path from 'node:path'
-import { tryStat } from '../../../lib/fs/file-signature.js'
-import { namesIn } from '../../../lib/fs/names-in.js'
-import { canonicalPath } from '../../../lib/fs/paths.js'
-import { isConfigFile } from '../../read/listing.js'
-import { revisionFileName } from '../../read/revision-file.js'
-import { fileDigest } from '../checkout-files.js'
-import { differingKeys } from '../leaves.js'
-import type { PlanTarget, Side } from '../targets.js'
+import { tryStat } from '../../lib/fs/file-signature.js'
+import { namesIn } from '../../lib/fs/names-in.js'
+import { canonicalPath } from '../../lib/fs/paths.js'
+import {
+  differingKeys,
+  fileDigest,
+  isConfigFile,
+  revisionFileName,
+  type PlanTarget,
+  type Side,
+} from '../../config/index.js'
 
 /** The digest and the executable bit of each file, by its path relative to OLD or NEW. */
 type Listing = readonly (readonly [file: string, state: string])[]

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import type { Diagnostic } from '../../config/index.js'
+import type { Diagnostic } from '../types.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 

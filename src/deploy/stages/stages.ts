@@ -1,5 +1,5 @@
-import { addTo } from '../../../lib/data/grouped.js'
-import { compareText } from '../../../lib/text/text-order.js'
+import { addTo } from '../../lib/data/grouped.js'
+import { compareText } from '../../lib/text/text-order.js'
 import { orderedBatches, type Batch, type HostChanges } from './batches.js'
 
 export type Stages = readonly (readonly string[])[]

@@ -1,8 +1,8 @@
 import path from 'node:path'
 import t from 'tap'
 import { compareTarget } from '../../../src/config/plan/compare.js'
-import { hostDifference } from '../../../src/config/plan/stages/host-difference.js'
-import { OtherFiles } from '../../../src/config/plan/stages/other-files.js'
+import { hostDifference } from '../../../src/deploy/stages/host-difference.js'
+import { OtherFiles } from '../../../src/deploy/stages/other-files.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 void t.test('a template reads a new key if its text names a key that the host starts to declare', async t => {

@@ -1,8 +1,9 @@
 // Finds the commits that the hosts run in the clone.
-import { basesOf, type Commit, type Host } from '../../config/index.js'
-import { errorCode, errorMessage } from '../../lib/errors.js'
+import { basesOf, type Commit } from '../plan/history.js'
+import type { Host } from '../plan/types.js'
 import type { Git } from './git.js'
 import type { Trees } from './trees.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
 
 /** The pasted job of 0.7.0 wrote abbreviated IDs. Any other text never reaches git. */
 const commitId = /^[\da-f]{4,64}$/i

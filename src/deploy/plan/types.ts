@@ -1,4 +1,4 @@
-import type { Selectable } from '../../../model/queries/select.js'
+import type { Selectable } from '../../model/queries/select.js'
 import type { HostChanges } from '../stages/batches.js'
 import type { DeclaredNames } from './declared-names.js'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
-import type { HostChanges } from '../../../src/config/plan/stages/batches.js'
-import { stageConflicts } from '../../../src/config/plan/stages/conflicts.js'
-import { deploymentStages } from '../../../src/config/plan/stages/stages.js'
+import type { HostChanges } from '../../../src/deploy/stages/batches.js'
+import { stageConflicts } from '../../../src/deploy/stages/conflicts.js'
+import { deploymentStages } from '../../../src/deploy/stages/stages.js'
 import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
 

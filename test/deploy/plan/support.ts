@@ -1,7 +1,7 @@
-import type { DeclaredNames } from '../../../../src/config/plan/deploy/declared-names.js'
-import { instanceKey } from '../../../../src/config/plan/deploy/declared-names.js'
-import type { Base } from '../../../../src/config/plan/deploy/types.js'
-import { decideDeployment, type DeploymentFacts, type Host, type LiveInstance } from '../../../../src/config/index.js'
+import type { DeclaredNames } from '../../../src/deploy/plan/declared-names.js'
+import { instanceKey } from '../../../src/deploy/plan/declared-names.js'
+import type { Base } from '../../../src/deploy/plan/types.js'
+import { decideDeployment, type DeploymentFacts, type Host, type LiveInstance } from '../../../src/deploy/index.js'
 
 /**
  * What a host declares, as words:

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { basesOf, selectHosts, type Host } from '../../../../src/config/index.js'
+import { basesOf, selectHosts, type Host } from '../../../src/deploy/index.js'
 import { base, decide, type Situation } from './support.js'
 
 const diverged = { base: { ...base, isContained: false } }

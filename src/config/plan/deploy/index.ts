@@ -1,7 +1,0 @@
-export { decideDeployment, type DeploymentFacts, type Loss } from './decide.js'
-export { declaredNames } from './declared-names.js'
-export { basesOf, type Commit } from './history.js'
-export { servicesAtRisk } from './lost-names.js'
-export { hostList, type Objection } from './objections.js'
-export { hostsMatching, selectHosts } from './selection.js'
-export type { Host, HostSelection, HostStatus, LiveInstance, LiveServices } from './types.js'
