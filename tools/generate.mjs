@@ -1,5 +1,6 @@
 // Generates src/generated from schemas/ and from the check kinds in src/checks/schema, which define the check schema.
 //   validators.js, .d.ts   Ajv validators, precompiled into one module without imports
+//   fleet-validator.js     the same for deploy.json5, which an agent never loads
 //   types.ts               TypeScript types of a configuration file, after aliases are resolved
 //   keys.ts                every key with its kind, default, aliases, and whether a reload applies it
 //   editor-schema.ts       the text of schemas/muster.schema.json, for `muster schema`
@@ -14,6 +15,7 @@ import { editorSchema } from './editor-schema.mjs'
 const root = path.join(path.dirname(fileURLToPath(import.meta.url)), '..')
 const schemasFolder = path.join(root, 'schemas')
 const checkSchema = 'check.schema.json'
+const fleetSchema = 'deploy.schema.json'
 const editorSchemaFile = path.join(schemasFolder, 'muster.schema.json')
 const outFolder = path.join(root, 'src/generated')
 /** The schemas. Each references only those after it. */
@@ -33,8 +35,9 @@ export async function generate() {
     name === checkSchema ? checks : fs.readFileSync(path.join(schemasFolder, name), 'utf8'),
   )
   const editorText = fs.readFileSync(editorSchemaFile, 'utf8')
+  const fleetText = fs.readFileSync(path.join(schemasFolder, fleetSchema), 'utf8')
   const stamp = createHash('sha256')
-    .update([fs.readFileSync(fileURLToPath(import.meta.url), 'utf8'), editorText, ...texts].join('\0'))
+    .update([fs.readFileSync(fileURLToPath(import.meta.url), 'utf8'), editorText, fleetText, ...texts].join('\0'))
     .digest('hex')
   const stampFile = path.join(outFolder, '.stamp')
   if (fs.existsSync(stampFile) && fs.readFileSync(stampFile, 'utf8') === stamp) return
@@ -43,8 +46,13 @@ export async function generate() {
     schemaFiles.map((name, i) => [name, withoutLocalReferences(withoutReference(JSON.parse(texts[i] ?? '')))]),
   )
   const canonical = Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, withoutAliases(schema)]))
-  write('validators.js', await validators(canonical))
-  write('validators.d.ts', validatorTypes())
+  write('validators.js', await validators(canonical, { validateConfig: 'agent.schema.json' }))
+  write('validators.d.ts', validatorTypes('validateConfig'))
+  write(
+    'fleet-validator.js',
+    await validators({ [fleetSchema]: JSON.parse(fleetText) }, { validateFleet: fleetSchema }),
+  )
+  write('fleet-validator.d.ts', validatorTypes('validateFleet'))
   write('types.ts', await types(canonical))
   write('keys.ts', keys(schemas))
   write(
@@ -141,7 +149,8 @@ function withoutAliases(schema) {
   )
 }
 
-async function validators(schemas) {
+/** @param exports the schema of each exported function */
+async function validators(schemas, exports) {
   const { default: Ajv } = await import('ajv/dist/2020.js')
   const { default: standalone } = await import('ajv/dist/standalone/index.js')
   const ajv = new Ajv({
@@ -154,7 +163,7 @@ async function validators(schemas) {
     code: { esm: true, source: true, optimize: 2 },
   })
   for (const [name, schema] of Object.entries(schemas)) ajv.addSchema(withSharedParts(withoutNotes(schema)), name)
-  const code = withoutUnusedFields(withoutCopies(standalone(ajv, { validateConfig: 'agent.schema.json' })))
+  const code = withoutUnusedFields(withoutCopies(standalone(ajv, exports)))
   const bundled = await build({
     stdin: { contents: code, resolveDir: root, loader: 'js' },
     bundle: true,
@@ -211,7 +220,7 @@ const withoutNotes = schema =>
     ),
   )
 
-function validatorTypes() {
+function validatorTypes(name) {
   return `// Generated from schemas/ by tools/generate.mjs.
 /** A validation error: the keyword, its location (a JSON pointer) and its parameters. */
 export interface SchemaError {
@@ -224,7 +233,7 @@ export interface Validator {
   (value: unknown): boolean
   errors?: readonly SchemaError[] | null
 }
-export declare const validateConfig: Validator
+export declare const ${name}: Validator
 `
 }
 

@@ -38,7 +38,7 @@ export function registerManifestHandler(
   })
 }
 
-/** @throws MusterError MANIFEST_NO_AGENT (404), MANIFEST_UNAVAILABLE (503), MANIFEST_TOO_LARGE (500) */
+/** @throws MusterError MANIFEST_NO_AGENT (404), MANIFEST_TOO_LARGE (500), MANIFEST_UNSUPPORTED, MANIFEST_UNAVAILABLE */
 export async function queryManifest(
   { members }: Pick<CatalogReads, 'members'>,
   rpc: Pick<RpcClient, 'call'>,
@@ -67,7 +67,12 @@ export async function queryManifest(
 /** The agent may be hostile, so it does not get to choose the status or the text of the error. */
 function callError(node: string, error: unknown): MusterError {
   if (errorCode(error) === 'MANIFEST_TOO_LARGE') return manifestTooLarge()
-  if (errorCode(error) === 'CLUSTER_UNKNOWN_METHOD') return unavailable(node, 'is starting, or is of an older release')
+  if (errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
+    return new MusterError(
+      'MANIFEST_UNSUPPORTED',
+      `the agent of node "${node}" is starting, or is of an older release`,
+      { status: 501 },
+    )
   return unavailable(node, isUnreachable(error) ? 'cannot be reached' : 'has not returned its manifest', error)
 }
 

@@ -30,10 +30,19 @@ export { readRedactedFile } from './redacted-file.js'
 export type { ConfigLoad } from './config-load.js'
 export type { LastGoodStore, SourceInput } from './source-input.js'
 export { ConfigSource, type Trigger } from './source.js'
-export type { ConfigFormat } from './read/syntax/index.js'
+export { decodeFile, parseDocument, type ConfigFormat } from './read/syntax/index.js'
 export { maskExpanded } from './read/mask-diagnostics.js'
 export { expandEnvFlag } from './read/expand.js'
-export { loadOnce, loadWithoutMemory, validatePaths, validateText, type Validation } from './validate.js'
+export {
+  LoadCache,
+  loadOnce,
+  loadWithoutMemory,
+  validateLoad,
+  validatePaths,
+  validateText,
+  type ConfigLoadOptions,
+  type Validation,
+} from './validate.js'
 export { possibleObjects, type FileSubject } from './file-subjects.js'
 export * from './key-files.js'
 export { PrivateFiles } from './private/private-files.js'
@@ -46,10 +55,12 @@ export { compareTarget, type Change, type Comparison } from './plan/compare.js'
 export { fileDigest } from './plan/checkout-files.js'
 export { differingKeys, leavesOf } from './plan/leaves.js'
 export type { ConfigVersion } from './plan/version.js'
+export { valueDetails } from './plan/value-details.js'
+export type { ConfigContent } from './read/content.js'
 export { wordsOf } from './named-files.js'
 export { formValues } from './read/value-forms.js'
 export { mergeDiagnostics } from './report/merge-diagnostics.js'
-export { lostServices, serviceNames } from './plan/service-names.js'
+export { lostServices, serviceNames, type ServiceNames } from './plan/service-names.js'
 export { hostTargets, singleTarget, type PlanTarget, type Side } from './plan/targets.js'
 export { allChecks } from './complete/index.js'
 export { isHostPort } from './resolve/cluster.js'

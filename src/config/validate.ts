@@ -17,7 +17,10 @@ import type { ConfigLoad } from './config-load.js'
 import { decide } from './decide/decide.js'
 import { noMemory } from './decide/memory.js'
 import { enablesScripts } from './decide/settings/guards.js'
-import { unscannedDisk } from './disk/disk.js'
+import { cached, uncached, type Computations } from './decide/computations.js'
+import { unscannedDisk, type Disk } from './disk/disk.js'
+import type { DiskFile } from './disk/read-file.js'
+import { flagSettings } from './read/flag-settings.js'
 import { scan } from './disk/scan.js'
 import type { ConfigInput } from './source-input.js'
 import type { ConfigFormat } from './read/syntax/index.js'
@@ -45,6 +48,17 @@ const limits = { checkOutputMaxSize: defaultOutputSize }
 export interface ConfigLoadOptions extends Pick<ConfigInput, 'format' | 'expandFrom' | 'interfaces'> {
   /** Accept script checks regardless of the settings. */
   readonly allowScripts?: boolean
+  /** The agent's role, unless the files set `server`. */
+  readonly isServer?: boolean
+  readonly cache?: LoadCache
+}
+
+/** Lets the configurations of many agents share the parsing of their common files. */
+export class LoadCache {
+  readonly files = new Map<string, DiskFile>()
+  /** Parsing records them, so they are shared too. */
+  readonly secrets = new SecretValues()
+  readonly compute: Computations = { ...uncached, contributions: cached().contributions }
 }
 
 interface FirstLoad extends ConfigLoad {
@@ -53,10 +67,18 @@ interface FirstLoad extends ConfigLoad {
 }
 
 /** Loads files as an agent would at its first start. */
-export function loadWithoutMemory(input: ConfigInput): FirstLoad {
-  const disk = runAtOnce(scan(unscannedDisk(input), 'all', { lastRead: () => undefined, hasLastGood: () => false }))
+export const loadWithoutMemory = (input: ConfigInput): FirstLoad => firstLoad(firstScan(input))
+
+function firstScan(input: ConfigInput, cache?: LoadCache): Disk {
+  const previous = { ...unscannedDisk(input, cache?.secrets), byPath: cache?.files ?? new Map<string, DiskFile>() }
+  const disk = runAtOnce(scan(previous, 'all', { lastRead: () => undefined, hasLastGood: () => false }))
+  for (const file of disk.files) cache?.files.set(file.path, file)
+  return disk
+}
+
+function firstLoad(disk: Disk, compute?: Computations): FirstLoad {
   const none = new Set<string>()
-  const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none })
+  const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none }, compute)
   return { ...load, contents: disk.files.map(({ content }) => content) }
 }
 
@@ -66,15 +88,21 @@ export function loadWithoutMemory(input: ConfigInput): FirstLoad {
  */
 export function loadOnce(
   paths: readonly string[],
-  { allowScripts = false, ...options }: ConfigLoadOptions = {},
+  { allowScripts = false, isServer, cache, ...options }: ConfigLoadOptions = {},
 ): FirstLoad {
-  return loadWithoutMemory({
+  const values = new Map(allowScripts ? [['enable-local-script-checks', ['true']]] : [])
+  const input = {
     paths,
     partial: paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true),
     ...options,
-    flags: { values: new Map(allowScripts ? [['enable-local-script-checks', ['true']]] : []), positional: [] },
+    flags: { values, positional: [] },
     hostname: 'localhost',
-  })
+  }
+  const disk = firstScan(input, cache)
+  if (isServer === undefined || disk.files.some(({ content }) => content.settings?.server !== undefined))
+    return firstLoad(disk, cache?.compute)
+  const flags = { values: new Map(values).set('server', [String(isServer)]), positional: [] }
+  return firstLoad({ ...disk, process: { ...disk.process, flags, flagSettings: flagSettings(flags) } }, cache?.compute)
 }
 
 /** Reports all problems of {@link loadOnce} in one pass, and also checks the TLS files and the files of keys. */

@@ -23,6 +23,11 @@ export interface AgentGroup {
   readonly Since?: string | undefined
 }
 
+export interface UnverifiedGroup extends AgentGroup {
+  /** Set if the entry is about one service that the caller may read. Otherwise it is about the whole host. */
+  readonly Service?: string
+}
+
 export interface FleetProblem extends AgentGroup {
   readonly Severity: 'error' | 'warning'
   /** Whether it means that the agents do not run what their files say. */
@@ -91,7 +96,7 @@ export interface FleetStatus {
   /** What the parameters of the request require, and is not the case. `Nodes` is empty if no node is concerned. */
   readonly Unmet: readonly AgentGroup[]
   /** What a deployment may have broken unnoticed. It does not make the state `failing`. */
-  readonly Unverified: readonly AgentGroup[]
+  readonly Unverified: readonly UnverifiedGroup[]
   readonly Problems: readonly FleetProblem[]
   readonly Services: ServicesStatus
   readonly Backups: BackupsStatus

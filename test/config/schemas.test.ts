@@ -44,6 +44,7 @@ function properties(schema: Schema, path: string): [string, Schema, Schema][] {
 t.strictSame(files, [
   'agent.schema.json',
   'check.schema.json',
+  'deploy.schema.json',
   'key.schema.json',
   'node.schema.json',
   'query.schema.json',

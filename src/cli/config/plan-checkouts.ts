@@ -6,19 +6,29 @@ import {
   lostServices,
   maskExpanded,
   mergeDiagnostics,
-  restartJson,
   serviceNames,
   singleTarget,
   type Diagnostic,
   type PlanTarget,
+  type ServiceNames,
 } from '../../config/index.js'
-import { deploymentStages, hostChanges, hostDifference, OtherFiles, stageConflicts } from '../../deploy/index.js'
+import {
+  compareFleets,
+  deploymentStages,
+  hostChanges,
+  hostDifference,
+  OtherFiles,
+  stageConflicts,
+  type HostDifference,
+} from '../../deploy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
 import { allDiagnostics } from './all-diagnostics.js'
-import type { ChangeReport, OnHosts } from './changes.js'
+import type { ChangeReport } from './changes.js'
+import { isFleetDirectory } from './is-fleet-directory.js'
+import { changesOfHosts, type HostPlan } from './host-changes.js'
 import { expansionOf } from './expansion.js'
 import { withRootAdvice } from './permission.js'
 
@@ -34,6 +44,45 @@ export async function planOfCheckouts(
   flags: ParsedFlags,
   io: Io,
 ): Promise<ChangeReport> {
+  const wantsStages = flagIsSet(flags, 'stages')
+  const isFleet = !flags.values.has('hosts') && !flags.values.has('shared') && [oldPath, newPath].some(isFleetDirectory)
+  const { plans, ofLayout, ofOld, ofNew } = await (isFleet ? plansOfFleet : plansOfPaths)(oldPath, newPath, flags, io)
+  const report = changesOfHosts(plans)
+  // An invalid file may hold the instances that seem to be lost.
+  const isValid = ofNew.every(({ severity }) => severity !== 'error')
+  const lost = isValid ? lostServices(new Map(plans.map(({ host = '', services }) => [host, services]))) : []
+  const changesByHost = isValid && wantsStages ? hostChanges(plans.flatMap(({ difference }) => difference ?? [])) : []
+  const stages = deploymentStages(changesByHost)
+  return {
+    ...report,
+    ...(flagIsSet(flags, expandEnvFlag.name) && { ExpandsEnv: true }),
+    Diagnostics: [
+      ...ofLayout,
+      // No error in OLD may prevent the deployment of its fix.
+      ...(wantsStages ? ofOld.map(asWarning) : ofOld),
+      ...ofNew,
+      ...stageConflicts(changesByHost, stages),
+    ].map(one => diagnosticJson(withRootAdvice(one))),
+    ...(report.Hosts !== undefined && { LostServices: lost.map(([Name, Hosts]) => ({ Name, Hosts })) }),
+    ...(wantsStages && { Stages: stages }),
+  }
+}
+
+interface Plans extends Readonly<Record<'ofLayout' | 'ofOld' | 'ofNew', readonly Diagnostic[]>> {
+  readonly plans: readonly (HostPlan & {
+    readonly services: ServiceNames
+    readonly difference: HostDifference | undefined
+  })[]
+}
+
+async function plansOfFleet(oldPath: string, newPath: string, flags: ParsedFlags, io: Io): Promise<Plans> {
+  if (tryStat(oldPath)?.isDirectory() !== true) throw new MusterError('USAGE', `there is no directory ${oldPath}`)
+  const { comparisons, diagnostics } = await compareFleets(oldPath, newPath, expansionOf(flags, io))
+  const ofOld = mergeDiagnostics(comparisons.map(one => ({ own: one.host, diagnostics: one.oldDiagnostics })))
+  return { plans: comparisons, ofLayout: [], ofOld, ofNew: diagnostics }
+}
+
+async function plansOfPaths(oldPath: string, newPath: string, flags: ParsedFlags, io: Io): Promise<Plans> {
   const hosts = flagValue(flags, 'hosts')
   const shared = flags.values.get('shared') ?? []
   const wantsStages = flagIsSet(flags, 'stages')
@@ -49,31 +98,11 @@ export async function planOfCheckouts(
   const otherFiles = wantsStages ? new OtherFiles() : undefined
   const plans = []
   for (const target of targets) plans.push(await planOf(target, expansionOf(flags, io), otherFiles))
-  const ofOld = mergeDiagnostics(plans.flatMap(plan => plan.ofOld))
-  const ofNew = mergeDiagnostics(plans.flatMap(plan => plan.ofNew))
-  // An invalid file may hold the instances that seem to be lost.
-  const isValid = ofNew.every(({ severity }) => severity !== 'error')
-  const lost = isValid ? lostServices(new Map(plans.map(({ host = '', services }) => [host, services]))) : []
-  const changesByHost = isValid ? hostChanges(plans.flatMap(({ difference }) => difference ?? [])) : []
-  const stages = deploymentStages(changesByHost)
-  const settings = mergeRows(plans.map(plan => [plan.host, plan.settings]))
   return {
-    Outcome: 'planned',
-    ...(flagIsSet(flags, expandEnvFlag.name) && { ExpandsEnv: true }),
-    ...(hosts !== undefined && { Hosts: targets.flatMap(({ host }) => host ?? []) }),
-    Changes: mergeRows(plans.map(plan => [plan.host, plan.changes])).map(([{ row }, on]) => ({ ...row, ...on })),
-    Settings: [...new Set(settings.flatMap(([{ key, needsRestart }]) => (needsRestart ? [] : key)))],
-    NeedsRestart: settings.flatMap(([one, on]) => (one.needsRestart ? { ...restartJson(one), ...on } : [])),
-    Diagnostics: [
-      ...diagnostics,
-      // No error in OLD may prevent the deployment of its fix.
-      ...(wantsStages ? ofOld.map(asWarning) : ofOld),
-      ...ofNew,
-      ...stageConflicts(changesByHost, stages),
-    ].map(one => diagnosticJson(withRootAdvice(one))),
-    SettingValues: settings.map(([{ key, running, written }, on]) => ({ Key: key, Old: running, New: written, ...on })),
-    ...(hosts !== undefined && { LostServices: lost.map(([Name, Hosts]) => ({ Name, Hosts })) }),
-    ...(wantsStages && { Stages: stages }),
+    plans,
+    ofLayout: diagnostics,
+    ofOld: mergeDiagnostics(plans.flatMap(plan => plan.ofOld)),
+    ofNew: mergeDiagnostics(plans.flatMap(plan => plan.ofNew)),
   }
 }
 
@@ -98,18 +127,4 @@ async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf
     ofOld: before.paths.slice(-1).map(own => ({ own, diagnostics: oldDiagnostics })),
     ofNew: after.paths.slice(-1).map(own => ({ own, diagnostics })),
   }
-}
-
-/** Returns the first of the rows that have the same identity, with the hosts of all of them. */
-function mergeRows<Row extends { readonly identity: string }>(
-  all: readonly (readonly [host: string | undefined, rows: readonly Row[]])[],
-): readonly (readonly [Row, OnHosts])[] {
-  const merged = new Map<string, { row: Row; hosts: Set<string> }>()
-  for (const [host, rows] of all)
-    for (const row of rows) {
-      const same = merged.get(row.identity) ?? { row, hosts: new Set() }
-      if (host !== undefined) same.hosts.add(host)
-      merged.set(row.identity, same)
-    }
-  return [...merged.values()].map(({ row, hosts }) => [row, hosts.size === 0 ? {} : { Hosts: [...hosts] }])
 }

@@ -1,16 +1,9 @@
-import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, selectsOne, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
-import {
-  changeLines,
-  changeSummary,
-  hiddenChangesNote,
-  isChangeReport,
-  type ChangeReport,
-  type OnHosts,
-} from './changes.js'
+import { changeLines, changeSummary, hiddenChangesNote, isChangeReport, type ChangeReport } from './changes.js'
+import { linesByHosts } from './host-changes.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -43,12 +36,9 @@ const layoutFlags: readonly FlagSpec[] = [
   {
     name: 'stages',
     type: 'bool',
-    help: 'with -hosts, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
+    help: 'with -hosts or deploy.json5, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
   },
 ]
-
-/** If a change applies to all hosts, and they are more than this, the text does not name them. */
-const maxNamedHosts = 10
 
 interface TemplatePreviewRow {
   readonly Destination: string
@@ -65,7 +55,7 @@ interface ReloadPlanResponse extends ChangeReport {
 export const command: CliCommand = {
   usage: 'plan [options] [OLD NEW]',
   description:
-    'With two directories, shows what changes from the configuration in OLD to the one in NEW, without an agent. Otherwise shows what a reload of the agent would change, without applying it, and for a template also the diff of its output. The marks are + added, ~ changed and - removed, each with the file and line that declares it.',
+    'With two directories, shows what changes from the configuration in OLD to the one in NEW, without an agent. If one of them has `deploy.json5`, it covers each host directory and each role. Without directories, it shows what a reload of the agent would change, without applying it, and for a template also the diff of its output. The marks are + added, ~ changed and - removed, each with the file and line that declares it.',
   exits: [
     [0, 'no changes, or -stages has printed the order'],
     [1, 'the files have errors, or the request to the agent failed'],
@@ -73,6 +63,7 @@ export const command: CliCommand = {
   ],
   examples: [
     ['muster plan base/conf conf', 'what a pull request changes'],
+    ['muster plan old new', 'two checkouts of a fleet with deploy.json5'],
     ['muster plan -shared=common -hosts=hosts old new', 'two checkouts with a directory for each machine'],
     ['muster plan -shared=common -hosts=hosts -stages old new', 'the order in which to deploy to those machines'],
     ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
@@ -143,23 +134,6 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
 /** Whether -hosts or -shared seems to be missing. A pull request shows only the output, and not the warnings. */
 const isPartial = ({ Diagnostics }: ChangeReport): boolean =>
   Diagnostics.some(({ Text }) => Text.includes(' not compared'))
-
-/** One section for each set of hosts that share changes, the largest set first. */
-function linesByHosts(report: ChangeReport, color: boolean): string {
-  const { Changes, SettingValues = [] } = report
-  const keyOf = ({ Hosts = [] }: OnHosts): string => Hosts.join('/')
-  const changes = grouped(Changes, keyOf)
-  const settings = grouped(SettingValues, keyOf)
-  const sets = new Map([...Changes, ...SettingValues].map(row => [keyOf(row), row.Hosts ?? []]))
-  return [...sets]
-    .sort(([, a], [, b]) => b.length - a.length)
-    .map(([key, hosts]) => {
-      const isAll = hosts.length > maxNamedHosts && hosts.length === report.Hosts?.length
-      const section = { ...report, Changes: changes.get(key) ?? [], SettingValues: settings.get(key) ?? [] }
-      return `On ${isAll ? `all ${hosts.length} hosts` : printable(hosts.join(', '))}:\n${changeLines(section, color)}\n`
-    })
-    .join('')
-}
 
 const lostServiceLines = ({ LostServices = [] }: ChangeReport): string =>
   LostServices.map(({ Name }) => `Service ${printable(Name)} loses all its instances.\n`).join('')

@@ -13,6 +13,7 @@ import {
   validatePaths,
   validateText,
   type ConfigFormat,
+  type Diagnostic,
   type ReportFormat,
   type Validation,
 } from '../../config/index.js'
@@ -22,6 +23,7 @@ import { painter, severityPainter, type Paint } from '../output/style.js'
 import { userFlag } from './agent-user.js'
 import { allDiagnostics } from './all-diagnostics.js'
 import { expansionOf } from './expansion.js'
+import { isFleetDirectory } from './is-fleet-directory.js'
 import { withRootAdvice } from './permission.js'
 import { printable } from '../../lib/text/printable.js'
 import { count } from '../../lib/text/count.js'
@@ -33,13 +35,14 @@ const stdinLimit = 16 * 1024 * 1024
 export const command: CliCommand = {
   usage: 'validate [options] PATH...',
   description:
-    'Validates configuration files or directories as an agent does at startup. Reports all diagnostics in one pass, each with its file, line and column. Needs no agent, network or data directory.',
+    'Validates configuration files or directories as an agent does at startup. Reports all diagnostics in one pass, each with its file, line and column. In a directory with `deploy.json5`, it validates each host directory and each role as `muster deploy` does. Needs no agent, network or data directory.',
   exits: [
     [0, 'no errors; warnings are allowed unless -strict is set'],
     [1, 'at least one error'],
   ],
   examples: [
     ['muster validate ./conf', 'a directory'],
+    ['muster validate .', 'a fleet with deploy.json5'],
     ['muster validate -each -shared=common hosts/*/', 'a directory for each machine'],
     ['muster validate -format=github ./conf', 'annotations in a GitHub workflow'],
     ['muster validate -config-format=hcl - < web.hcl', 'standard input'],
@@ -81,18 +84,11 @@ export const command: CliCommand = {
     const format = flagValue(flags, 'config-format')
     if (format !== undefined && format !== 'json' && format !== 'hcl')
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
-    const { configurations, stdin } = await validateInput(flags, io, format)
-    const validated = await Promise.all(
-      configurations.map(async ({ own, validation, paths }) => ({
-        own,
-        diagnostics: await allDiagnostics(validation, paths, flagValue(flags, userFlag.name)),
-      })),
-    )
-    const diagnostics = mergeDiagnostics(validated).map(withRootAdvice)
+    const { configurations, diagnostics, isAcceptable, stdin } = flags.positional.some(isFleetDirectory)
+      ? await validateFleets(flags, io)
+      : await validateConfigurations(flags, io, format)
     const files = [...new Set(configurations.flatMap(({ validation }) => validation.files))]
-    const valid =
-      diagnostics.every(({ severity }) => severity !== 'error')
-      && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)
+    const valid = flagIsSet(flags, 'strict') ? diagnostics.length === 0 : diagnostics.every(isAcceptable)
     const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : tryReadForDisplay(file))
     // Machine-readable formats always print a complete document. Text is omitted if there are no diagnostics, or with
     // -quiet if the files are valid.
@@ -117,6 +113,50 @@ interface Configuration {
   /** Empty for standard input. */
   readonly paths: readonly string[]
   readonly validation: Validation
+}
+
+interface Findings {
+  readonly configurations: readonly Configuration[]
+  readonly diagnostics: readonly Diagnostic[]
+  /** Without -strict. */
+  readonly isAcceptable: (diagnostic: Diagnostic) => boolean
+  readonly stdin?: string
+}
+
+async function validateConfigurations(flags: ParsedFlags, io: Io, format: ConfigFormat | undefined): Promise<Findings> {
+  const input = await validateInput(flags, io, format)
+  const validated = await Promise.all(
+    input.configurations.map(async ({ own, validation, paths }) => ({
+      own,
+      diagnostics: await allDiagnostics(validation, paths, flagValue(flags, userFlag.name)),
+    })),
+  )
+  const diagnostics = mergeDiagnostics(validated).map(withRootAdvice)
+  return { ...input, diagnostics, isAcceptable: ({ severity }) => severity !== 'error' }
+}
+
+/** A fleet is valid if `muster deploy` would accept it. */
+async function validateFleets(flags: ParsedFlags, io: Io): Promise<Findings> {
+  const other = flags.positional.find(one => !isFleetDirectory(one))
+  const unused = ['config-format', 'each', 'shared', userFlag.name, 'stdin'].find(name => flags.values.has(name))
+  if (other !== undefined || unused !== undefined)
+    throw new MusterError(
+      'USAGE',
+      `${other ?? `-${unused}`} cannot be combined with a directory that has deploy.json5`,
+      {
+        hint: 'name only directories of fleets; each of their hosts and roles is then validated',
+      },
+    )
+  const { isAdvice, validateFleet } = await import('../../deploy/index.js')
+  const fleets = []
+  for (const directory of flags.positional) fleets.push(await validateFleet(directory, expansionOf(flags, io)))
+  return {
+    configurations: fleets.flatMap(one =>
+      [...one.validations].map(([own, validation]) => ({ own, paths: [], validation })),
+    ),
+    diagnostics: fleets.flatMap(({ diagnostics }) => diagnostics),
+    isAcceptable: isAdvice,
+  }
 }
 
 function validLine({ own, validation: { files, services, checks, templates } }: Configuration, paint: Paint): string {

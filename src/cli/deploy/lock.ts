@@ -1,5 +1,6 @@
 // The lock that lets one deployment run at a time. `muster lock muster/deploy` takes the same one.
 import os from 'node:os'
+import type { Lock } from '../../deploy/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
@@ -33,7 +34,7 @@ export interface LockDeps {
 
 const lost = (message: string): MusterError => new MusterError('DEPLOY_LOCK_LOST', message)
 
-export class DeployLock {
+export class DeployLock implements Lock {
   readonly #deps: LockDeps
   readonly #session: LockSession
   readonly #mutex: Mutex

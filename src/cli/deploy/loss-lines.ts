@@ -1,14 +1,10 @@
 import { hostList, type Loss } from '../../deploy/index.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable } from '../../lib/text/printable.js'
-import { shellWord } from '../../lib/text/shell-word.js'
 import type { Paint } from '../output/style.js'
+import { flagText } from './rollback-command.js'
 
 const maxListed = 20
-
-/** The flags that let a commit remove these names. */
-export const allowingFlags = (losses: readonly Loss[]): readonly string[] =>
-  losses.map(({ name }) => `-allow-removal=${shellWord(name)}`)
 
 /** Names what would leave DNS, the files that declare it, and the ways to go on. */
 export function lossLines(losses: readonly Loss[], paint: Paint): string {
@@ -21,7 +17,7 @@ export function lossLines(losses: readonly Loss[], paint: Paint): string {
   const trailer = `Allow-Removal: ${losses.map(({ name }) => name).join(', ')}`
   lines.push(
     printable(
-      `  If that is intended, pass ${allowingFlags(losses).join(' ')}, or end the commit message with the line "${trailer}".`,
+      `  If that is intended, pass ${losses.map(({ name }) => flagText('allow-removal', name)).join(' ')}, or end the commit message with the line "${trailer}".`,
     ),
   )
   return lines.map(line => `${line}\n`).join('')
@@ -39,6 +35,6 @@ function adviceFor({ gainers, starter }: Loss): string {
   if (gainers.length === 0) return `Wait until its new instances are healthy, or ${separately}.`
   if (starter === undefined)
     return `It moves to ${listAtMost(gainers, 3)}, which cannot go first either; ${separately}.`
-  const flag = `-first=${shellWord(starter)}`
+  const flag = flagText('first', starter)
   return `It moves to ${listAtMost(gainers, 3)}. Pass ${flag} to start there, or ${separately}. If an earlier deployment has failed, deploy its fix alone first.`
 }

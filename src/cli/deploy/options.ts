@@ -1,15 +1,35 @@
+import { expandEnvFlag } from '../../config/index.js'
+import type { DeployRequest } from '../../deploy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { defaultTarget } from '../../model/fleet-file.js'
+import { expansionOf } from '../config/expansion.js'
 import { waitTime } from '../input/wait-flag.js'
-import { wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
 
-const defaults = { waitMs: 120_000, target: '/etc/muster-deploy', user: 'root' }
+const defaultWaitMs = 120_000
 
 const list = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
 const single = { type: 'string', rejectsEmpty: true } as const
 
 export const deployFlags: readonly FlagSpec[] = [
-  { name: 'dry-run', type: 'bool', help: 'print the stages, but take no lock and copy nothing' },
+  {
+    name: 'init',
+    type: 'bool',
+    help: 'write deploy.json5 and common/, and print the commands that create the token; deploy nothing',
+  },
+  {
+    name: 'dir',
+    ...single,
+    rejectsSecond: true,
+    placeholder: 'DIR',
+    help: 'directory of the fleet (default: the nearest one with deploy.json5, or else the top of the repository)',
+  },
+  {
+    name: 'dry-run',
+    type: 'bool',
+    help: 'print the stages, their changes, the drift and the restarts, but take no lock and copy nothing',
+  },
   {
     name: 'wait',
     ...single,
@@ -22,65 +42,67 @@ export const deployFlags: readonly FlagSpec[] = [
     help: 'deploy to this host first and alone, even if its agent is down or the lock cannot be written; may be a pattern with `*` and `?`',
   },
   { name: 'skip', ...list, help: 'leave this host as it is; may be a pattern' },
+  { name: 'overwrite', ...list, help: 'undo the changes that were made by hand on this host; may be a pattern' },
   {
     name: 'allow-removal',
     ...list,
     help: 'let the commit remove SERVICE with its tags, TAG.SERVICE or NAME.query; may be a pattern',
   },
-  { name: 'target', ...single, placeholder: 'DIR', help: `directory on the machines (default ${defaults.target})` },
-  { name: 'user', ...single, placeholder: 'NAME', help: `user for SSH (default ${defaults.user})` },
+  { name: 'restart', type: 'bool', help: 'restart the agents whose changed settings need it, over SSH' },
+  { name: 'target', ...single, placeholder: 'DIR', help: `directory on the machines (default ${defaultTarget})` },
+  { name: 'user', ...single, placeholder: 'NAME', help: 'user for SSH (default root)' },
+  { name: 'sudo', type: 'bool', help: 'run rsync and the restart on the machines through `sudo -n`' },
   {
     name: 'copy',
     ...single,
     placeholder: 'COMMAND',
-    help: 'shell command to run instead of rsync; it must make common/ and hosts/$MUSTER_HOST/ in $MUSTER_TARGET on that host equal to those in $MUSTER_SOURCE, and it runs twice',
+    help: 'shell command to run instead of rsync; it must make common/ and hosts/$MUSTER_HOST/ in $MUSTER_TARGET on that host equal to those in $MUSTER_SOURCE, and it runs three times',
   },
+  {
+    name: 'restart-command',
+    ...single,
+    placeholder: 'COMMAND',
+    help: 'shell command that restarts the agent of $MUSTER_HOST; it gets the variables of -copy, and implies -restart',
+  },
+  expandEnvFlag,
 ]
 
-export interface DeployOptions {
-  /** Undefined for `HEAD`. */
-  readonly commit: string | undefined
-  readonly isDryRun: boolean
-  readonly isJson: boolean
-  readonly waitMs: number
-  readonly first: readonly string[]
-  readonly skip: readonly string[]
-  readonly allowedRemovals: readonly string[]
-  /** Absolute, without a trailing slash. */
-  readonly target: string
-  readonly user: string
-  readonly copy: string | undefined
-}
-
-/** rsync and ssh pass these on as parts of their own arguments, and of a command for the remote shell. */
-export const isPlainName = (text: string): boolean => /^\w[\w.-]*$/.test(text)
-
 /** @throws MusterError USAGE */
-export function readOptions(flags: ParsedFlags): DeployOptions {
+export function readRequest(flags: ParsedFlags, io: Pick<Io, 'cwd' | 'env'>): DeployRequest {
   const [commit, ...more] = flags.positional
   if (more.length > 0 || commit === '')
     throw usage('deploy accepts one commit, which must not be empty', 'to choose hosts, pass -first=NAME or -skip=NAME')
-  const copy = flagValue(flags, 'copy')
-  const user = flagValue(flags, 'user') ?? defaults.user
-  const target = (flagValue(flags, 'target') ?? defaults.target).replace(/\/+$/, '')
-  if (copy === undefined && !isPlainName(user))
-    throw usage(`-user: ${JSON.stringify(user)} is no user name`, 'use letters, digits, "_", "." and "-"')
-  if (!(copy === undefined ? /^\/[\w./+-]+$/ : /^(?:[a-z]:)?[/\\]./i).test(target))
-    throw usage(
-      `-target: ${JSON.stringify(flagValue(flags, 'target'))} is not a plain absolute path`,
-      `write the parent directory of common and hosts on the machines, such as ${defaults.target}`,
-    )
+  const access = readAccess(flags)
   return {
+    cwd: io.cwd,
+    env: io.env,
     commit,
+    directory: flagValue(flags, 'dir'),
     isDryRun: flagIsSet(flags, 'dry-run'),
-    isJson: wantsJson(flags),
-    waitMs: waitTime(flags) ?? defaults.waitMs,
+    waitMs: waitTime(flags) ?? defaultWaitMs,
     first: flags.values.get('first') ?? [],
     skip: flags.values.get('skip') ?? [],
+    overwrite: flags.values.get('overwrite') ?? [],
     allowedRemovals: flags.values.get('allow-removal') ?? [],
-    target,
-    user,
+    restarts: flagIsSet(flags, 'restart') || access.restartCommand !== undefined,
+    access,
+    loadOptions: expansionOf(flags, io),
+  }
+}
+
+function readAccess(flags: ParsedFlags): DeployRequest['access'] {
+  const copy = flagValue(flags, 'copy')
+  const restartCommand = flagValue(flags, 'restart-command')
+  if (copy !== undefined && flagIsSet(flags, 'restart') && restartCommand === undefined)
+    throw usage('-restart uses SSH, which -copy replaces', 'pass -restart-command=COMMAND instead')
+  if (copy !== undefined && flagIsSet(flags, 'sudo'))
+    throw usage('-sudo has no meaning with -copy', 'write sudo into the command')
+  return {
+    target: flagValue(flags, 'target'),
+    user: flagValue(flags, 'user'),
+    sudo: flags.values.has('sudo') ? flagIsSet(flags, 'sudo') : undefined,
     copy,
+    restartCommand,
   }
 }
 

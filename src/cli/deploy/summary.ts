@@ -1,14 +1,12 @@
 // The end of the output: which hosts run what, as text and as JSON.
-import { hostList, type Host } from '../../deploy/index.js'
+import { hostList, idOf, type DeploymentRecord, type Host, type HostState, type Outcome } from '../../deploy/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { count } from '../../lib/text/count.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { printable } from '../../lib/text/printable.js'
 import { shortCommit } from '../../model/revision.js'
-import type { Style } from '../output/style.js'
-import { idOf } from './comparison.js'
-import type { HostState, Progress } from './progress.js'
-import type { Outcome } from './rollout.js'
+import { changesOfHosts } from '../config/host-changes.js'
+import type { Paint, Style } from '../output/style.js'
 
 export interface Result {
   readonly outcome: Outcome | 'interrupted' | 'error'
@@ -19,6 +17,7 @@ export interface Result {
 const maxNamed = 10
 const listingOrder: readonly HostState[] = [
   'failed',
+  'needs-restart',
   'copy-failed',
   'copying',
   'copied',
@@ -29,6 +28,7 @@ const listingOrder: readonly HostState[] = [
 
 const stateStyles: Readonly<Partial<Record<HostState, Style>>> = {
   'failed': 'red',
+  'needs-restart': 'yellow',
   'copy-failed': 'yellow',
   'copying': 'yellow',
   'copied': 'yellow',
@@ -38,7 +38,7 @@ const stateStyles: Readonly<Partial<Record<HostState, Style>>> = {
 const baseOf = ({ base, revision }: Host): string => idOf(base) ?? revision
 
 export function summaryJson(
-  { commit, stages, hosts, states, losses, unverified }: Progress,
+  { commit, stages, hosts, states, losses, drift, comparisons, restarts, unverified }: DeploymentRecord,
   { outcome, error, rollback }: Result,
 ) {
   const bases = new Map(hosts.map(host => [host.name, baseOf(host)]))
@@ -53,12 +53,14 @@ export function summaryJson(
       Origin: origin,
       Hosts: hosts.map(host => host.name),
     })),
+    Drift: [...drift].flatMap(([Host, files]) => files.map(({ path, kind }) => ({ Host, Path: path, Kind: kind }))),
+    ...(comparisons.length > 0 && { Plan: changesOfHosts(comparisons), NeedsRestart: [...restarts] }),
     Unverified: unverified,
     Rollback: rollback ?? '',
   }
 }
 
-export function passedLine({ commit, states, unverified, paint }: Progress): string {
+export function passedLine({ commit, states, unverified }: DeploymentRecord, paint: Paint): string {
   const inState = (wanted: HostState) => [...states].filter(([, state]) => state === wanted).map(([name]) => name)
   const skipped = inState('skipped')
   const notes = [
@@ -70,15 +72,19 @@ export function passedLine({ commit, states, unverified, paint }: Progress): str
 }
 
 /** Says how to go on after a deployment that has stopped halfway. */
-export function nextStep({ states, losses }: Progress): string {
+export function nextStep({ states, losses, failures }: DeploymentRecord): string {
   const all = [...states.values()]
   if (all.includes('failed') || losses.length > 0) return 'Deploy a fix'
-  if (all.includes('copy-failed')) return 'Run the command again, with -skip=NAME if a host stays down'
+  if (failures.size > 0 && [...failures.values()].every(({ cause }) => cause === 'unreachable'))
+    return 'Run the command again, with -skip=NAME if a host stays down'
+  if (failures.size > 0) return 'Correct the cause of the failure and run the command again'
+  if (all.includes('needs-restart'))
+    return 'Run the command again with -restart (with -copy: -restart-command), or once you have restarted those agents'
   return 'Run the command again to go on'
 }
 
 /** One line for each group of hosts that are in the same state. */
-export function hostLines({ commit, hosts, states, paint }: Progress): string {
+export function hostLines({ commit, hosts, states }: DeploymentRecord, paint: Paint): string {
   const stateOf = ({ name }: Host): HostState => states.get(name) ?? 'pending'
   const describe = (host: Host): string =>
     paint(stateStyles[stateOf(host)], printable(stateText(stateOf(host), host, shortCommit(commit))))
@@ -95,6 +101,8 @@ function stateText(state: HostState, host: Host, commit: string): string {
       return `${commit}, verified`
     case 'failed':
       return `${commit}, failed`
+    case 'needs-restart':
+      return `${commit}, needs a restart`
     case 'copied':
       return `${commit}, not verified`
     case 'copying':

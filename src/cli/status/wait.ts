@@ -20,6 +20,8 @@ export interface WaitOptions {
   readonly showsProgress: boolean
   /** Ends the wait with an error. */
   readonly signal?: AbortSignal
+  /** Whether a status that is not ok ends the wait too. */
+  readonly isFinal?: (status: FleetStatus) => boolean
 }
 
 /**
@@ -28,7 +30,7 @@ export interface WaitOptions {
  */
 export async function waitForStatus(
   request: (signal: AbortSignal) => Promise<FleetStatus>,
-  { waitMs, showsProgress, signal }: WaitOptions,
+  { waitMs, showsProgress, signal, isFinal }: WaitOptions,
   io: Pick<Io, 'err'>,
   clock: Clock = commandClock,
 ): Promise<FleetStatus> {
@@ -41,7 +43,7 @@ export async function waitForStatus(
     let obstacle: string
     try {
       status = await withTimeout(signal, requestTimeoutMs, request)
-      if (status.State === 'ok') return status
+      if (status.State === 'ok' || isFinal?.(status) === true) return status
       obstacle = firstObstacle(status)
     } catch (error) {
       signal?.throwIfAborted()

@@ -47,9 +47,8 @@ export interface AgentProcess {
 }
 
 /** Returns the disk before its first scan. */
-export function unscannedDisk(input: ConfigInput): Disk {
+export function unscannedDisk(input: ConfigInput, secrets = new SecretValues()): Disk {
   const { paths, deployed = [], format, flags, hostname, interfaces, history, expandFrom } = input
-  const secrets = new SecretValues()
   const process: AgentProcess = {
     paths,
     deployed,

@@ -72,6 +72,22 @@ export function compileBytes(definition: TemplateDefinition, bytes: string): Com
   }
 }
 
+/** Parses a file that no template names. One with functions of consul-template is left to that program. */
+export function syntaxDiagnostics(name: string, content: Buffer): readonly Diagnostic[] {
+  const foreign: string[] = []
+  const checkFunction = (called: string): void => {
+    if (unsupportedFunctions.test(called)) foreign.push(called)
+  }
+  try {
+    compile({ name, bytes: content.toString('latin1') }, { leftDelimiter: '', rightDelimiter: '', checkFunction })
+    return []
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error
+    const { at = { file: name, line: 1, column: 1 }, message, hint } = error
+    return foreign.length > 0 ? [] : [{ severity: 'error', code: 'bad-template', at, message, ...(hint && { hint }) }]
+  }
+}
+
 /** Compiles a template for `validate` and `plan`. A missing source is left out, since loading the files reports it. */
 export function templateDiagnostics(declared: DeclaredTemplate): readonly Diagnostic[] {
   const error = compileTemplate(declared)

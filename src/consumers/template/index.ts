@@ -1,6 +1,6 @@
 export type { RecordStore } from './baseline.js'
 export { commandEnv } from './command-env.js'
-export { templateDiagnostics } from './compile.js'
+export { syntaxDiagnostics, templateDiagnostics } from './compile.js'
 export { defaultRetry, type TemplateApi } from './inputs.js'
 export type { TemplateApiResponse, RetryPolicy } from './watch-query.js'
 export { Templates } from './templates.js'

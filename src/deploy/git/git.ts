@@ -1,13 +1,22 @@
-// Runs the installed git. Names of objects travel through its standard input, so that none can become an option.
+// Runs the installed git. Names of objects travel through its standard input, or follow `--end-of-options`.
 import { once } from 'node:events'
 import { readAtMost } from '../../lib/data/read-at-most.js'
 import { MusterError } from '../../lib/errors.js'
 import { spawn, type ChildProcess } from '../../lib/process/spawn.js'
+import { TailBuffer } from '../../lib/process/tail-buffer.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
+
+const maxErrorBytes = 2000
 
 export interface GitObject {
   readonly id: string
   readonly content: Buffer
+}
+
+export interface GitResult {
+  readonly code: number | null
+  readonly out: string
+  readonly err: string
 }
 
 /** Where git runs. */
@@ -26,10 +35,17 @@ export class Git {
     this.#signal = signal
   }
 
-  /** Resolves with the output. @throws MusterError DEPLOY_GIT */
-  async run(args: readonly string[], input = ''): Promise<string> {
+  /** Resolves with the output. @throws MusterError DEPLOY_GIT, with git's own reason */
+  async run(args: readonly string[], input = '', variables: Place['env'] = {}): Promise<string> {
+    const { code, out, err } = await this.attempt(args, input, variables)
+    if (code === 0) return out
+    throw new MusterError('DEPLOY_GIT', `git ${args[0]} failed: ${err}`)
+  }
+
+  /** Like {@link run}, and resolves whatever the exit code is. */
+  async attempt(args: readonly string[], input = '', variables: Place['env'] = {}): Promise<GitResult> {
     this.#signal.throwIfAborted()
-    const child = this.#start(args, 'pipe')
+    const child = this.#start(args, variables)
     const stop = (): void => {
       // The programs that git has started may hold its output open.
       for (const stream of [child.stdout, child.stderr]) stream?.destroy()
@@ -41,8 +57,8 @@ export class Git {
       const read = async (stream: ChildProcess['stdout']) =>
         stream ? (await readAtMost(stream, Infinity)).toString() : ''
       const [out, err] = await Promise.all([read(child.stdout), read(child.stderr), once(child, 'close')])
-      if (child.exitCode === 0) return out
-      throw new MusterError('DEPLOY_GIT', `git ${args[0]} failed: ${withoutRequestSecrets(err.trim())}`)
+      this.#signal.throwIfAborted()
+      return { code: child.exitCode, out, err: withoutRequestSecrets(err.trim()) }
     } finally {
       this.#signal.removeEventListener('abort', stop)
     }
@@ -52,7 +68,7 @@ export class Git {
   async read(name: string): Promise<GitObject | undefined> {
     this.#signal.throwIfAborted()
     if (/[\r\n\0]/.test(name)) return undefined
-    this.#reader ??= new ObjectReader(this.#start(['cat-file', '--batch'], 'ignore'))
+    this.#reader ??= new ObjectReader(this.#start(['cat-file', '--batch']))
     return this.#reader.read(name)
   }
 
@@ -62,9 +78,13 @@ export class Git {
     this.#reader = undefined
   }
 
-  #start(args: readonly string[], stderr: 'pipe' | 'ignore'): ChildProcess {
+  #start(args: readonly string[], variables: Place['env'] = {}): ChildProcess {
     const { cwd, env } = this.#io
-    const child = spawn('git', args, { cwd, env: { ...env, GIT_OPTIONAL_LOCKS: '0' }, stdio: ['pipe', 'pipe', stderr] })
+    const child = spawn('git', args, {
+      cwd,
+      env: { ...env, GIT_OPTIONAL_LOCKS: '0', ...variables },
+      stdio: ['pipe', 'pipe', 'pipe'],
+    })
     // The exit code, or the end of the output, reports the failure.
     child.stdin?.on('error', () => undefined)
     return child
@@ -75,11 +95,17 @@ export class Git {
 class ObjectReader {
   readonly #child: ChildProcess
   readonly #chunks: AsyncIterator<Buffer, undefined> | undefined
+  readonly #errors = new TailBuffer(maxErrorBytes)
+  readonly #closed: Promise<unknown>
   #buffer: Buffer = Buffer.alloc(0)
 
   constructor(child: ChildProcess) {
     this.#child = child.on('error', () => child.stdout?.destroy())
     this.#chunks = child.stdout?.[Symbol.asyncIterator]()
+    this.#closed = once(child, 'close').catch(() => undefined)
+    child.stderr?.on('data', (chunk: Buffer) => {
+      this.#errors.push(chunk)
+    })
   }
 
   async read(name: string): Promise<GitObject | undefined> {
@@ -93,6 +119,7 @@ class ObjectReader {
 
   close(): void {
     this.#child.stdout?.destroy()
+    this.#child.stderr?.destroy()
     this.#child.kill()
   }
 
@@ -107,8 +134,10 @@ class ObjectReader {
     const parts = [this.#buffer]
     for (let total = this.#buffer.length; total < length;) {
       const chunk = (await this.#chunks?.next())?.value
-      if (chunk === undefined)
-        throw new MusterError('DEPLOY_GIT', 'git cat-file has stopped', { hint: '"git fsck" checks the repository' })
+      if (chunk === undefined) {
+        await this.#closed
+        throw new MusterError('DEPLOY_GIT', `git cat-file failed: ${withoutRequestSecrets(this.#errors.text().trim())}`)
+      }
       parts.push(chunk)
       total += chunk.length
     }

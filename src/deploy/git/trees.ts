@@ -1,11 +1,19 @@
 // Reads the files of commits as git stores them.
+import { hash } from 'node:crypto'
+import { posix } from 'node:path'
 import { MusterError } from '../../lib/errors.js'
+import {
+  linkLoop,
+  maxDeployedFiles,
+  tooManyFiles,
+  unusable,
+  type FileSource,
+  type SourceFile,
+} from '../layout/file-source.js'
 import type { Git } from './git.js'
 
 /** As on Linux. */
 const maxLinks = 40
-/** In `common` or the directory of one host. Links to directories can multiply a few files without bound. */
-const maxDeployedFiles = 100_000
 
 const kinds = { '40000': 'directory', '120000': 'link', '160000': 'submodule', '100755': 'program' } as const
 
@@ -14,24 +22,20 @@ interface Entry {
   readonly id: string
 }
 
-export interface TreeFile {
-  /** Relative to the top of the repository, with slashes. */
-  readonly path: string
-  /** Of its content. */
-  readonly id: string
-  readonly isProgram: boolean
-}
-
-/** An entry with the directories above it, the top first. Links are relative to those. */
+/** An entry with the directory above it, to which a link is relative. */
 interface Located {
   readonly entry: Entry
-  readonly parents: readonly Entry[]
+  /** From the top of the repository, after following links. */
+  readonly realPath: string
+  readonly parent?: Located
 }
+
+type Blob = Pick<SourceFile, 'content' | 'hash'>
 
 /** Caches all that it reads, since most trees and files are the same in many commits. */
 export class Trees {
   readonly #git: Git
-  readonly #contents = new Map<string, Buffer>()
+  readonly #blobs = new Map<string, Blob>()
   readonly #directories = new Map<string, ReadonlyMap<string, Entry>>()
   readonly #tops = new Map<string, Entry>()
 
@@ -39,74 +43,77 @@ export class Trees {
     this.#git = git
   }
 
-  /** Returns the same string for commits whose `common` and `hosts` are the same trees. */
-  async identityOf(commit: string): Promise<string> {
-    const top = await this.#entriesOf(await this.#topOf(commit))
-    return `${top.get('common')?.id} ${top.get('hosts')?.id}`
+  /** Paths are relative to the top of the repository. Only one call to any source may be in flight. */
+  sourceOf(commit: string): FileSource {
+    return {
+      namesIn: path => this.#namesIn(commit, path),
+      filesIn: path => this.#filesIn(commit, path),
+      fileAt: async path => {
+        const found = await this.#find(commit, path)
+        return found === undefined || found.entry.kind === 'directory' ? undefined : this.#fileOf(found, path)
+      },
+    }
   }
 
-  /** Returns the names in a directory, each with whether it is a directory. Undefined if there is no such directory. */
-  async namesIn(commit: string, path: string): Promise<ReadonlyMap<string, boolean> | undefined> {
+  async #namesIn(commit: string, path: string): Promise<ReadonlyMap<string, boolean> | undefined> {
     const directory = await this.#find(commit, path)
-    if (directory === undefined) return undefined
+    if (directory?.entry.kind !== 'directory') return undefined
     const names = new Map<string, boolean>()
     for (const name of (await this.#entriesOf(directory.entry)).keys())
       names.set(name, (await this.#child(directory, name, `${path}/${name}`))?.entry.kind === 'directory')
     return names
   }
 
-  /**
-   * Returns the files below a directory, with the targets of links in place of the links. Undefined if there is no such
-   * directory.
-   * @throws MusterError DEPLOY_FILES
-   */
-  async filesIn(commit: string, path: string): Promise<readonly TreeFile[] | undefined> {
-    const files: TreeFile[] = []
+  async #filesIn(commit: string, path: string): Promise<readonly SourceFile[] | undefined> {
+    const files: SourceFile[] = []
     const visit = async (at: Located, current: string, above: readonly string[]): Promise<void> => {
       const { kind, id } = at.entry
-      if (files.length === maxDeployedFiles)
-        throw unusable(path, `has more than ${maxDeployedFiles} files`, 'deploy fewer files')
-      if (kind !== 'directory') return void files.push({ path: current, id, isProgram: kind === 'program' })
-      if (above.includes(id)) throw unusable(current, 'is a link to a directory that contains it', 'delete the link')
+      if (files.length === maxDeployedFiles) throw tooManyFiles(path)
+      if (kind !== 'directory') return void files.push(await this.#fileOf(at, current))
+      if (above.includes(id)) throw linkLoop(current)
       for (const name of (await this.#entriesOf(at.entry)).keys()) {
         const child = await this.#child(at, name, `${current}/${name}`)
         if (child !== undefined) await visit(child, `${current}/${name}`, [...above, id])
       }
     }
     const directory = await this.#find(commit, path)
-    if (directory !== undefined) await visit(directory, path, [])
-    return directory && files
+    if (directory?.entry.kind !== 'directory') return undefined
+    await visit(directory, path, [])
+    return files
   }
 
-  async contentOf(id: string): Promise<Buffer> {
-    const content = this.#contents.get(id) ?? (await this.#read(id)).content
-    this.#contents.set(id, content)
-    return content
+  async #fileOf({ entry, realPath }: Located, source: string): Promise<SourceFile> {
+    return { ...(await this.#blobOf(entry)), source, realPath, isProgram: entry.kind === 'program' }
+  }
+
+  async #blobOf({ id }: Entry): Promise<Blob> {
+    const known = this.#blobs.get(id)
+    if (known !== undefined) return known
+    const { content } = await this.#read(id)
+    const blob = { content, hash: hash('sha256', content) }
+    this.#blobs.set(id, blob)
+    return blob
   }
 
   async #find(commit: string, path: string): Promise<Located | undefined> {
-    let at: Located | undefined = { entry: await this.#topOf(commit), parents: [] }
+    let at: Located | undefined = { entry: await this.#topOf(commit), realPath: '' }
     for (const name of path.split('/')) at = at && (await this.#child(at, name, path))
-    return at?.entry.kind === 'directory' ? at : undefined
+    return at
   }
 
   /**
    * Follows links. Resolves with undefined if the directory has no such name.
    * @param path for messages
    */
-  async #child(
-    { entry, parents }: Located,
-    name: string,
-    path: string,
-    links = { count: 0 },
-  ): Promise<Located | undefined> {
+  async #child(parent: Located, name: string, path: string, links = { count: 0 }): Promise<Located | undefined> {
+    const { entry, realPath } = parent
     const child = entry.kind === 'directory' ? (await this.#entriesOf(entry)).get(name) : undefined
     // git itself checks names only when it writes a work tree.
     if (child !== undefined && /^\.{0,2}$|[/\\\ufffd]/.test(name))
       throw unusable(path, 'has a name that cannot be copied', 'use a name in UTF-8, without a backslash')
     if (child?.kind === 'submodule') throw unusable(path, 'is a submodule', 'commit its files to this repository')
-    if (child?.kind !== 'link') return child && { entry: child, parents: [...parents, entry] }
-    const target = (await this.contentOf(child.id)).toString()
+    if (child?.kind !== 'link') return child && { entry: child, realPath: posix.join(realPath, name), parent }
+    const target = (await this.#blobOf(child)).content.toString()
     const broken = (reason: string): MusterError =>
       unusable(
         path,
@@ -115,13 +122,9 @@ export class Trees {
       )
     if (++links.count > maxLinks) throw broken('leads into a loop')
     if (target.startsWith('/')) throw broken('is outside the commit')
-    let at: Located = { entry, parents }
+    let at = parent
     for (const step of target.split('/').filter(one => one !== '' && one !== '.')) {
-      const parent = at.parents.at(-1)
-      const next: Located | undefined =
-        step === '..'
-          ? parent && { entry: parent, parents: at.parents.slice(0, -1) }
-          : await this.#child(at, step, path, links)
+      const next = step === '..' ? at.parent : await this.#child(at, step, path, links)
       if (next === undefined) throw broken(step === '..' ? 'is outside the commit' : 'is not in the commit')
       at = next
     }
@@ -161,6 +164,3 @@ function parseTree(tree: Buffer, idBytes: number): ReadonlyMap<string, Entry> {
   }
   return entries
 }
-
-export const unusable = (path: string, reason: string, hint: string): MusterError =>
-  new MusterError('DEPLOY_FILES', `${JSON.stringify(path)} ${reason}`, { hint })

@@ -42,11 +42,45 @@ export const instanceKey = (node: string, id: string): string => `${lower(node)}
 export const namesOf = (service: string, tags: readonly string[]): readonly string[] =>
   [service, ...tags.filter(isDomainName).map(tag => `${tag}.${service}`)].map(lower)
 
+const noNames: ReadonlySet<string> = new Set()
+const knownNames = new WeakMap<DeclaredNames, ReadonlySet<string>>()
+
 /** Returns the names that the instances of a host may serve. */
-export const instanceNames = (declared: DeclaredNames | undefined): ReadonlySet<string> =>
-  new Set(
-    [...(declared?.instances.values() ?? [])].flatMap(one => namesOf(one.service, [...one.tags, ...one.checkTags])),
-  )
+export function instanceNames(declared: DeclaredNames | undefined): ReadonlySet<string> {
+  if (declared === undefined) return noNames
+  const names =
+    knownNames.get(declared)
+    ?? new Set([...declared.instances.values()].flatMap(one => namesOf(one.service, [...one.tags, ...one.checkTags])))
+  knownNames.set(declared, names)
+  return names
+}
+
+/**
+ * Returns the same declarations for another host with the same files.
+ * @param originOf returns the position of a declaration in the files of that host
+ */
+export function movedTo(
+  declared: DeclaredNames,
+  from: string,
+  to: string,
+  originOf: (origin: string) => string,
+): DeclaredNames {
+  const nodeOf = (node: string): string => (node === lower(from) ? lower(to) : node)
+  const instances = new Map<string, DeclaredInstance>()
+  for (const one of declared.instances.values())
+    instances.set(instanceKey(nodeOf(one.node), one.id), {
+      ...one,
+      node: nodeOf(one.node),
+      origin: originOf(one.origin),
+    })
+  const moved = {
+    instances,
+    queries: new Map([...declared.queries].map(([name, one]) => [name, { ...one, origin: originOf(one.origin) }])),
+    nodeMeta: new Map([...declared.nodeMeta].map(([node, meta]) => [nodeOf(node), meta])),
+  }
+  knownNames.set(moved, instanceNames(declared))
+  return moved
+}
 
 type Service = Pick<ServiceDefinition, 'id' | 'name' | 'tags' | 'tagChecks' | 'enableTagOverride'> & {
   readonly meta: StringMap | null

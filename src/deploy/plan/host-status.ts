@@ -1,5 +1,6 @@
 // Reads what a deployment needs to know about one host from the fleet status. Pure.
-import type { HostStatus } from './types.js'
+import { serviceName } from '../stages/definitions.js'
+import type { HostStatus, Unverified } from './types.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unmetTexts, type AgentGroup, type FleetStatus } from '../../model/fleet-status.js'
 
@@ -10,6 +11,8 @@ export interface Member {
 }
 
 export const isAlive = ({ Status }: Member): boolean => Status === 1
+export const hasFailed = ({ Status }: Member): boolean => Status === 4
+export const isServerMember = ({ Tags }: Member): boolean => Tags.role === 'consul'
 
 /** The reasons in `Agents.Unknown` that end by themselves, in one way or the other. */
 const passingAbsences = ['silent', 'restarting', 'no-report']
@@ -28,10 +31,13 @@ export const unknownStatus: HostStatus = {
   isAlive: false,
   isServer: false,
   revision: '',
+  target: undefined,
   isUnapplied: false,
   trouble: undefined,
   mayFailOnData: false,
   failingReaders: [],
+  unverified: 'all',
+  needsRestart: false,
 }
 
 /** The fleet status for some hosts, with the conditions of `-ignore-earlier-failures`. */
@@ -57,10 +63,10 @@ const namesExternalNode = ({ Nodes }: About, { hosts }: Portion): boolean =>
 
 export function hostStatus(host: string, portion: Portion, member: Member | undefined): HostStatus {
   const { status } = portion
-  const isServer = member?.Tags.role === 'consul'
+  const isServer = member !== undefined && isServerMember(member)
   const isAbout = (group: About): boolean => namesAny(group, [host])
   const unmet = status.Unmet.filter(isAbout)
-  const revision = status.Revisions.find(one => isAbout(one) && isDirectoryOf(host, one.Directory))?.Revision ?? ''
+  const own = status.Revisions.find(one => isAbout(one) && targetOf(host, one.Directory) !== undefined)
   const unapplied = unmet.find(({ Code }) => Code === 'revision')
   const isIncomplete = unmet.some(isEmptyRevision)
   const suspects = status.Unmet.filter(
@@ -78,12 +84,31 @@ export function hostStatus(host: string, portion: Portion, member: Member | unde
     absence: absenceOf(host, status, unmet, isAbout),
     isAlive: member !== undefined && isAlive(member),
     isServer,
-    revision,
+    revision: own?.Revision ?? '',
+    target: own && targetOf(host, own.Directory),
     isUnapplied: unapplied !== undefined,
     trouble: troubles.find(([, applies]) => applies)?.[0],
     mayFailOnData: causes.length > 0 && causes.every(isAboutData),
     failingReaders: [...suspects, ...problems].flatMap(({ Code }) => readersByCode.get(Code) ?? []),
+    unverified: unverifiedOn(host, status),
+    needsRestart: problems.some(({ Code }) => Code === 'restart-required'),
   }
+}
+
+export function unverifiedOn(host: string, status: FleetStatus): Unverified {
+  const services = status.Unverified.filter(one => namesAny(one, [host])).map(({ Service }) => Service)
+  return services.every(name => name !== undefined) ? services.map(name => serviceName({ name })) : 'all'
+}
+
+/** The hosts that have loaded the awaited revision, and cannot run it without a restart. */
+export const awaitingRestart = ({ hosts, status }: Portion): readonly string[] =>
+  hosts.filter(host => status.Unmet.some(one => one.Code === 'restart' && namesAny(one, [host])))
+
+/** The hosts that keep a status from being ok. If it names none, as without a quorum, these are all. */
+export function blamedHosts({ hosts, status: { Unmet, Problems, Agents } }: Portion): readonly string[] {
+  const problems = Problems.filter(({ AffectsFiles, Severity }) => AffectsFiles || Severity === 'error')
+  const blamed = hosts.filter(host => [...Unmet, ...problems, ...Agents.Unknown].some(one => namesAny(one, [host])))
+  return blamed.length > 0 ? blamed : hosts
 }
 
 function absenceOf(
@@ -101,8 +126,11 @@ function absenceOf(
   return unknown.Code === 'failed' ? 'the agent has failed' : `the agent does not report (${unknown.Message})`
 }
 
-const isDirectoryOf = (host: string, directory: string): boolean =>
-  `/${directory.replaceAll('\\', '/').replace(/\/+$/, '')}`.toLowerCase().endsWith(`/hosts/${host.toLowerCase()}`)
+/** Returns the parent of `hosts`, if this is the directory of the host. */
+function targetOf(host: string, directory: string): string | undefined {
+  const [, parent = '', name = ''] = /^(?:(.*)[/\\])?hosts[/\\]([^/\\]+)[/\\]*$/i.exec(directory) ?? []
+  return sameName(name, host) ? parent : undefined
+}
 
 /** Returns what will soon show whether one of the hosts is in trouble, as after a restart of its agent. */
 export function pendingEvidence(portion: Portion, hosts: readonly string[]): AgentGroup | undefined {

@@ -3,12 +3,13 @@ import { grouped } from '../../lib/data/grouped.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { shortCommit } from '../../model/revision.js'
 import type { Diagnostic } from '../../config/index.js'
-import type { Host, HostSelection } from './types.js'
+import type { Base, Host, HostSelection } from './types.js'
 
 export type Objection = Pick<Diagnostic, 'severity' | 'message' | 'hint'>
 
 /** Maximum hosts that a message names. */
 const maxNamed = 10
+const maxSubject = 72
 
 export const hostList = (hosts: readonly Pick<Host, 'name'>[]): string =>
   listAtMost(
@@ -16,21 +17,27 @@ export const hostList = (hosts: readonly Pick<Host, 'name'>[]): string =>
     maxNamed,
   )
 
-interface Context {
-  readonly isFirst: boolean
-  readonly isCommitGiven: boolean
+export interface CommitName {
+  /** As the user has written it. */
+  readonly name: string
+  readonly id: string
+  /** Whether it is an ID or a tag, and so may undo a deployment. */
+  readonly isFixed: boolean
 }
 
 /** Hosts with the same objection share a message. */
 export function objectionsTo(
   hosts: readonly Host[],
-  { first, skipped }: HostSelection,
-  isCommitGiven: boolean,
+  { first, skipped, overwritten }: HostSelection,
+  commit: CommitName,
 ): readonly Objection[] {
   const all = hosts.flatMap(host => {
-    const context = { isFirst: first.includes(host.name), isCommitGiven }
-    const objection = skipped.includes(host.name) ? toSkipping(host) : (toAgent(host, context) ?? toBase(host, context))
-    return objection === undefined ? [] : { name: host.name, objection }
+    const { name } = host
+    const isFirst = first.includes(name)
+    const objections = skipped.includes(name)
+      ? [toSkipping(host)]
+      : [toAgent(host, isFirst) ?? toBase(host, isFirst, commit), toManifest(host, overwritten.includes(name))]
+    return objections.filter(objection => objection !== undefined).map(objection => ({ name, objection }))
   })
   return [...grouped(all, ({ objection }) => objection.message).values()].flatMap(same =>
     same.slice(0, 1).map(({ objection }) => ({ ...objection, message: `${hostList(same)}: ${objection.message}` })),
@@ -69,27 +76,29 @@ function toSkipping({ isAlive, isServer, changes, trouble }: Host): Objection | 
   return warning('skipped, although an earlier deployment has failed there, so the same error may reach another host')
 }
 
-function toAgent({ absence }: Host, { isFirst }: Context): Objection | undefined {
+function toAgent({ absence }: Host, isFirst: boolean): Objection | undefined {
   if (absence === undefined) return undefined
   if (isFirst)
     return warning(
-      `${absence}; it gets the commit anyway, and the names that it removes there go unseen`,
+      `${absence}; it gets the commit anyway, and the names that it removes and the changes made by hand there go unseen`,
       'start the agent once the commit is copied',
     )
   return error(absence, 'leave a host out with -skip=NAME, or copy the commit to it anyway with -first=NAME')
 }
 
-function toBase(
-  { base, isBeforeIncomplete, revision, trouble }: Host,
-  { isFirst, isCommitGiven }: Context,
-): Objection | undefined {
+function toManifest({ noManifest }: Host, isOverwritten: boolean): Objection | undefined {
+  if (noManifest === undefined || noManifest.cause === 'down') return undefined
+  const message = `${noManifest.reason}, so changes made by hand there go unseen`
+  return !['failed', 'too-large'].includes(noManifest.cause) || isOverwritten
+    ? warning(message)
+    : error(message, 'run the command again once the servers can read that manifest, or consent with -overwrite=NAME')
+}
+
+function toBase(host: Host, isFirst: boolean, commit: CommitName): Objection | undefined {
+  const { base, isBeforeIncomplete, revision } = host
   const unseen = 'so the names that the commit removes there go unseen'
-  if (base === 'none')
-    return warning(
-      `${revision === '' ? 'no revision runs yet' : `the revision ${JSON.stringify(revision)} is no commit ID`}, ${unseen}`,
-    )
   if (base === 'missing') {
-    const message = `the running commit ${shortCommit(revision)} is not in this clone, and could not be fetched from origin`
+    const message = `the running commit ${shortCommit(revision)} is not in this clone, and could not be fetched`
     return isFirst
       ? warning(`${message}, ${unseen}`)
       : error(
@@ -97,12 +106,22 @@ function toBase(
           'whoever has deployed that commit must push it; if it is gone for good, name these hosts with -first, which accepts patterns',
         )
   }
-  if (!base.isContained && !isCommitGiven)
-    return error(
-      `HEAD does not contain the running commit ${shortCommit(base.id)}, so it would undo that deployment`,
-      trouble === 'failed'
-        ? 'that deployment has failed; to replace it, name the commit to deploy, as in "muster deploy HEAD"'
-        : 'pull or merge that commit; to undo it on purpose, name the commit to deploy, as in "muster deploy HEAD"',
-    )
-  return isBeforeIncomplete ? warning(`the files of the running commit are missing or invalid, ${unseen}`) : undefined
+  if (base !== 'none' && !base.isContained) return toUndoing(host, base, commit)
+  if (!isBeforeIncomplete) return undefined
+  if (base !== 'none') return warning(`the files of the running commit are missing or invalid, ${unseen}`)
+  return warning(
+    `${revision === '' ? 'no revision runs yet' : `the revision ${JSON.stringify(revision)} is no commit ID`}, ${unseen}`,
+  )
+}
+
+function toUndoing({ trouble }: Host, base: Base, { name, id, isFixed }: CommitName): Objection {
+  const running = `the running commit ${shortCommit(base.id)}`
+  if (isFixed) return warning(`this deployment undoes ${running} ${JSON.stringify(base.subject.slice(0, maxSubject))}`)
+  const command = `give the ID of the commit to deploy, as in "muster deploy ${shortCommit(id)}"`
+  return error(
+    `${name} does not contain ${running}, so it would undo that deployment`,
+    trouble === 'failed'
+      ? `that deployment has failed; to replace it, ${command}`
+      : `pull or merge that commit; to undo it on purpose, ${command}`,
+  )
 }

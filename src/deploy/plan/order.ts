@@ -2,11 +2,13 @@
 import { chunks } from '../../lib/data/chunks.js'
 import { grouped } from '../../lib/data/grouped.js'
 import type { ServiceQuery } from '../../model/queries/query.js'
-import type { HostChanges } from '../stages/batches.js'
+import type { HostChanges, Stages } from '../stages/batches.js'
 import { declaredData } from '../stages/definitions.js'
-import { deploymentStages, type Stages } from '../stages/stages.js'
+import { withOneHostAtRisk } from '../stages/one-host-at-risk.js'
+import { canaryStages } from '../stages/stages.js'
 import { instanceNames, namesOf, type DeclaredNames } from './declared-names.js'
-import type { Host } from './types.js'
+import { withProofs } from './proofs.js'
+import type { Host, Passed } from './types.js'
 
 /** A stage may have this many hosts, or this share of the fleet. */
 const stageLimit = { hosts: 10, share: 0.25 }
@@ -17,8 +19,13 @@ const groups = ['data-fix', 'failed', 'incomplete', 'template', 'others'] as con
 /**
  * Returns the stages for the hosts that lack the commit. Those that an earlier deployment has left in trouble come
  * before the others, so that a commit that lacks the fix reaches no further machine.
+ * @param passed the hosts that have passed with the commit's files, in this run or an earlier one
  */
-export function orderHosts(hosts: readonly Host[], first: readonly string[], fleetSize: number): Stages {
+export function orderHosts(
+  remaining: readonly Host[],
+  { first, fleetSize, passed }: { first: readonly string[]; fleetSize: number; passed: readonly Passed[] },
+): { readonly stages: Stages; readonly changes: readonly HostChanges[] } {
+  const hosts = withProofs(remaining, passed)
   const rankOfGroup = (group: (typeof groups)[number]): number => first.length + groups.indexOf(group)
   const ownRank = ({ name, trouble }: Host): number =>
     first.includes(name) ? first.indexOf(name) : rankOfGroup(trouble ?? 'others')
@@ -28,10 +35,11 @@ export function orderHosts(hosts: readonly Host[], first: readonly string[], fle
   const queried = new Set(servers.flatMap(({ before, after }) => namesOfChangedQueries(before, after)))
   const together = new Set(servers.map(({ name }) => name))
   const size = Math.max(stageLimit.hosts, Math.floor(fleetSize * stageLimit.share))
-  return [...ranked]
+  const groupChanges = [...ranked]
     .sort(([a], [b]) => a - b)
-    .flatMap(([, group]) => deploymentStages(group.map(host => orderedChanges(host, queried))))
-    .flatMap(stage => split(stage, size, together))
+    .map(([, group]) => group.map(host => orderedChanges(host, queried)))
+  const stages = withOneHostAtRisk(groupChanges.flatMap(canaryStages), groupChanges.flat())
+  return { stages: stages.flatMap(stage => split(stage, size, together)), changes: hosts.map(one => one.changes) }
 }
 
 /** A server whose files are unknown may have other data than its base, and then conflicts with the other servers. */

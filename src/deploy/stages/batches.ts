@@ -2,6 +2,8 @@ import { addTo } from '../../lib/data/grouped.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { declaredData, hostName } from './definitions.js'
 
+export type Stages = readonly (readonly string[])[]
+
 /** What a commit does to one host. A change has the same name on all hosts, such as `service web`. */
 export interface HostChanges {
   readonly host: string
@@ -18,13 +20,26 @@ export interface HostChanges {
   /** Its templates that mention a key which it starts to declare. */
   readonly readersOfNewKeys?: readonly string[]
   readonly changesData: boolean
+  readonly risks: Risks
+  /** The changes and services that a host with the same files has already proven. They need no canary. */
+  readonly proven?: ReadonlySet<string>
+}
+
+/** Which services of a host its changes may harm. Services are named as changes are: `service web`. */
+export interface Risks {
+  /** The services that the host runs with the commit. */
+  readonly services: ReadonlySet<string>
+  /** The changes that concern all of those. */
+  readonly general: readonly string[]
+  /** By service, also for a removed one: its own change. Equal strings are equal changes. */
+  readonly specific: ReadonlyMap<string, string>
 }
 
 /**
  * Hosts that must share a stage: either all whose declared data changes, or any other single host. A batch waits for
  * what it needs in the same way as for the new instances of a service, so its `gains` and `losses` include that too.
  */
-export interface Batch extends Omit<HostChanges, 'host' | 'needs'> {
+export interface Batch extends Pick<HostChanges, 'edits' | 'removals' | 'gains' | 'losses' | 'changesData'> {
   readonly hosts: readonly string[]
 }
 
@@ -57,13 +72,16 @@ function batchesOf(hosts: readonly HostChanges[]): readonly Batch[] {
     .filter(members => members.length > 0)
     .map(members => ({
       hosts: members.map(one => one.host),
-      edits: members.flatMap(one => one.edits),
-      removals: members.flatMap(one => one.removals),
+      edits: members.flatMap(one => unproven(one, one.edits)),
+      removals: members.flatMap(one => unproven(one, one.removals)),
       gains: members.flatMap(one => [...one.gains, ...providedBy(one)]),
       losses: members.flatMap(one => [...one.losses, ...(one.needs ?? [])]),
       changesData: members.some(one => one.changesData),
     }))
 }
+
+export const unproven = ({ proven }: HostChanges, names: readonly string[]): readonly string[] =>
+  names.filter(name => proven?.has(name) !== true)
 
 const providedBy = ({ host, edits, changesData }: HostChanges): readonly string[] => [
   ...(edits.length > 0 ? [hostName(host)] : []),

@@ -1,8 +1,7 @@
 import { addTo, grouped } from '../../lib/data/grouped.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import type { Diagnostic } from '../../config/index.js'
-import type { HostChanges } from './batches.js'
-import type { Stages } from './stages.js'
+import { unproven, type HostChanges, type Stages } from './batches.js'
 
 /** Maximum hosts or changes in one list of a message. */
 const maxNamed = 10
@@ -33,7 +32,10 @@ function earlyLosses(hosts: readonly HostChanges[], stageOf: StageOf): readonly 
 }
 
 function missingCanaries(hosts: readonly HostChanges[], stageOf: StageOf): readonly Diagnostic[] {
-  const changes = [...hostsBy(hosts, one => [...one.edits, ...one.removals]), ...hostsBy(hosts, one => one.edits)]
+  const changes = [
+    ...hostsBy(hosts, one => unproven(one, [...one.edits, ...one.removals])),
+    ...hostsBy(hosts, one => unproven(one, one.edits)),
+  ]
   const shared = changes.flatMap(([name, all]) => {
     const first = all.filter(host => stageOf(host) === stageOf(all[0] ?? ''))
     return first.length > 1 ? [[name, listed(first)] as const] : []

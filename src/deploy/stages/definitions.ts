@@ -10,6 +10,7 @@ import {
   type ConfigVersion,
   type Declared,
   type DeclaredWatch,
+  type PlanTarget,
   type ServiceDefinition,
 } from '../../config/index.js'
 
@@ -20,12 +21,22 @@ export const hostName = (host: string): string => `host ${host.toLowerCase()}`
 
 export const serviceName = ({ name }: Pick<ServiceDefinition, 'name'>): string => `service ${name.toLowerCase()}`
 
+export const isServiceName = (name: string): boolean => name.startsWith('service ')
+
 /** A check of a service counts as that service. If no file declares the service, only its ID is known. */
 export const checkName = ({ id, serviceId }: CheckDefinition, { services }: Declared): string =>
   serviceId === '' ? `check ${id}` : serviceName(services.get(serviceId)?.definition ?? { name: serviceId })
 
 export const watchName = ({ written: { type, key, prefix, service, name } }: DeclaredWatch): string =>
   ['watch', type, key, prefix, service, name].filter(word => typeof word === 'string').join(' ')
+
+/** `file common/check.sh`, or with a star in place of the host's name. */
+export function fileName(file: string, { after: { root, paths } }: PlanTarget): string {
+  const own = path.relative(root, paths.at(-1) ?? root)
+  const normal = path.normalize(file)
+  const name = normal.startsWith(own + path.sep) ? path.join(own, '..', '*', normal.slice(own.length)) : normal
+  return `file ${name.replaceAll(path.sep, '/')}`
+}
 
 export interface Definition {
   readonly name: string

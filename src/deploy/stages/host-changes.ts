@@ -3,9 +3,9 @@ import { declaredData } from './definitions.js'
 import type { ChangedFile, HostDifference } from './host-difference.js'
 
 /**
- * Counts each changed file as a change on the hosts that use it, since only those can show that it works. These are
- * the hosts whose definitions mention it. A file that no host mentions may be a library, so any program may use it. If
- * none of the hosts that receive the file starts a program, it is a change on all of them.
+ * Chooses the canaries for each changed file, beyond those that its risks require: the hosts whose definitions mention
+ * it. A file that no host mentions may be a library, so any program may use it. If none of the hosts that receive the
+ * file starts a program, it is a change on all of them.
  */
 export function hostChanges(hosts: readonly HostDifference[]): readonly HostChanges[] {
   const mentioned = new Set<string>()
@@ -15,7 +15,7 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
       if (isMentioned) mentioned.add(name)
       if (programs.length > 0) nearPrograms.add(name)
     }
-  return hosts.map(({ host, edits, removals, gains, losses, files, programs, reads, readersOfNewKeys }) => {
+  return hosts.map(({ host, edits, removals, gains, losses, files, programs, reads, readersOfNewKeys, risks }) => {
     const changesOf = ({ name, users }: ChangedFile): readonly string[] => {
       if (!mentioned.has(name) && !nearPrograms.has(name)) return [name]
       const affected = mentioned.has(name) ? users : programs
@@ -34,6 +34,7 @@ export function hostChanges(hosts: readonly HostDifference[]): readonly HostChan
       needs,
       readersOfNewKeys,
       changesData,
+      risks,
     }
   })
 }

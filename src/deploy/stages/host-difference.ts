@@ -2,8 +2,18 @@
 import path from 'node:path'
 import { isInside } from '../../lib/fs/paths.js'
 import { serviceNames, type Change, type Comparison, type PlanTarget } from '../../config/index.js'
-import { checkName, declaredData, definitionsOf, serviceName, watchName, type Definition } from './definitions.js'
+import type { Risks } from './batches.js'
+import {
+  checkName,
+  declaredData,
+  definitionsOf,
+  fileName,
+  serviceName,
+  watchName,
+  type Definition,
+} from './definitions.js'
 import type { OtherFiles } from './other-files.js'
+import { risksOf } from './risks.js'
 
 export interface ChangedFile {
   /** The same for files with the same path in the directories of different hosts. */
@@ -27,6 +37,9 @@ export interface HostDifference {
   /** What the new definitions read from other hosts. */
   readonly reads: readonly (readonly [definition: string, source: string])[]
   readonly readersOfNewKeys: readonly string[]
+  readonly risks: Risks
+  /** The names of the new definitions. */
+  readonly definitions: ReadonlySet<string>
 }
 
 export function hostDifference(target: PlanTarget, comparison: Comparison, otherFiles: OtherFiles): HostDifference {
@@ -78,6 +91,14 @@ export function hostDifference(target: PlanTarget, comparison: Comparison, other
     programs: current.filter(({ startsProgram }) => startsProgram).map(({ name }) => mask(name)),
     reads: current.flatMap(({ name, reads = [] }) => reads.map(source => [mask(name), source] as const)),
     readersOfNewKeys: current.filter(readsNewKey).map(({ name }) => mask(name)),
+    risks: risksOf(target, comparison, {
+      files: [...files],
+      definitions: [
+        ...followers.map(({ name }) => ({ name: mask(name) })),
+        ...applied.flatMap(change => namesOf(change, comparison).map(name => ({ name: mask(name), change }))),
+      ],
+    }),
+    definitions: new Set([...currentNames].map(mask)),
   }
 }
 
@@ -96,12 +117,4 @@ function namesOf(change: Change, { before, after }: Comparison): readonly string
   }
   if (change.kind === 'template' || change.kind === 'variable') return [`${change.kind} ${change.id}`]
   return change.kind === 'host' || change.kind === 'file' ? [] : [declaredData]
-}
-
-/** `file common/check.sh`, or with a star in place of the host's name. */
-function fileName(file: string, { after: { root, paths } }: PlanTarget): string {
-  const own = path.relative(root, paths.at(-1) ?? root)
-  const normal = path.normalize(file)
-  const name = normal.startsWith(own + path.sep) ? path.join(own, '..', '*', normal.slice(own.length)) : normal
-  return `file ${name.replaceAll(path.sep, '/')}`
 }

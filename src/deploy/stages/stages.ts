@@ -1,25 +1,27 @@
 import { addTo } from '../../lib/data/grouped.js'
 import { compareText } from '../../lib/text/text-order.js'
-import { orderedBatches, type Batch, type HostChanges } from './batches.js'
+import { orderedBatches, type Batch, type HostChanges, type Stages } from './batches.js'
+import { withOneHostAtRisk } from './one-host-at-risk.js'
 
-export type Stages = readonly (readonly string[])[]
+/** Divides hosts into the stages of a deployment. */
+export const deploymentStages = (hosts: readonly HostChanges[]): Stages => withOneHostAtRisk(canaryStages(hosts), hosts)
 
 /**
- * Divides hosts into the stages of a deployment. The first batch that has a change is its canary, and the other batches
+ * Orders hosts by the names of their changes. The first batch that has a change is its canary, and the other batches
  * with that change come in later stages. A canary goes as early as it can, and so does a batch that gains a service
  * which a later one loses. All other hosts share the last stage.
  */
-export function deploymentStages(hosts: readonly HostChanges[]): Stages {
+export function canaryStages(hosts: readonly HostChanges[]): Stages {
   const order = orderedBatches(hosts)
   const lastLoser = new Map(order.flatMap((batch, i) => batch.losses.map(service => [service, i] as const)))
   const lastWithChange = new Map(order.flatMap((batch, i) => changesOf(batch).map(change => [change, i] as const)))
-  const canaryStages = new Map<string, number>()
+  const stageOfCanary = new Map<string, number>()
   const gainStages = new Map<string, number>()
   const early = new Map<number, Batch[]>()
   const last: Batch[] = []
   for (const [i, batch] of order.entries()) {
     const changes = changesOf(batch)
-    const firstHere = changes.filter(change => !canaryStages.has(change))
+    const firstHere = changes.filter(change => !stageOfCanary.has(change))
     const isAwaited =
       batch.gains.some(service => (lastLoser.get(service) ?? i) > i)
       || firstHere.some(change => lastWithChange.get(change) !== i)
@@ -31,9 +33,9 @@ export function deploymentStages(hosts: readonly HostChanges[]): Stages {
     }
     const stage = batch.changesData
       ? early.size
-      : Math.max(stageAfter(changes, canaryStages), stageAfter(batch.losses, gainStages))
+      : Math.max(stageAfter(changes, stageOfCanary), stageAfter(batch.losses, gainStages))
     addTo(early, stage, batch)
-    for (const change of firstHere) canaryStages.set(change, stage)
+    for (const change of firstHere) stageOfCanary.set(change, stage)
     for (const service of batch.gains) gainStages.set(service, Math.max(stage, gainStages.get(service) ?? 0))
   }
   return [...early.values(), last]

@@ -1,12 +1,14 @@
-// What a deployment reads from the cluster.
+// What a deployment reads from the cluster, through the HTTP API.
 import {
-  hostStatus,
   isEmptyRevision,
   pendingEvidence,
-  type HostStatus,
+  type Cluster,
+  type ClusterOptions,
+  type GateWait,
   type LiveInstance,
   type LiveServices,
   type Member,
+  type NoManifest,
   type Portion,
 } from '../../deploy/index.js'
 import { commandClock } from '../../lib/async/clock.js'
@@ -14,14 +16,16 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { pause } from '../../lib/async/pause.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { chunks } from '../../lib/data/chunks.js'
-import { MusterError } from '../../lib/errors.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
-import { unmetTexts, type FleetStatus } from '../../model/fleet-status.js'
+import { unmetTexts, type FleetStatus, type ServersStatus } from '../../model/fleet-status.js'
+import { manifestTooLarge, type Manifest } from '../../model/manifest.js'
 import { withShortCommits } from '../../model/revision.js'
-import type { ApiClient, ApiQuery } from '../api/client.js'
+import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import { dnsSettingsOf, settingsPath, type SettingRows } from '../api/dns-settings.js'
 import { isTransient } from '../api/is-transient.js'
+import type { MirrorState } from '../mirror/state.js'
 import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
@@ -31,6 +35,8 @@ import { waitForStatus } from '../status/wait.js'
 const hostsPerRequest = 50
 const parallelReads = 8
 const requestTimeoutMs = 10_000
+/** A server waits 20 s for a manifest. */
+const manifestTimeoutMs = 30_000
 const retryMs = 500
 const firstPollMs = 100
 /** How long an agent may take to report an empty `REVISION`, in ms. */
@@ -38,19 +44,9 @@ const reportDelayMs = 3000
 
 const gateConditions = { 'settled': 'true', 'ignore-earlier-failures': 'true' }
 
-export interface ClusterDeps {
+export interface ClusterDeps extends ClusterOptions {
   readonly client: ApiClient
   readonly io: Pick<Io, 'err'>
-  readonly signal: AbortSignal
-  /** How long to retry a read, and to wait for agents that have just started, in ms. */
-  readonly patienceMs: number
-  /** Whether a server without a leader may respond. */
-  readonly allowsStale?: boolean
-}
-
-export interface Survey {
-  readonly hosts: ReadonlyMap<string, HostStatus>
-  readonly members: readonly Member[]
 }
 
 interface HealthRow {
@@ -64,36 +60,75 @@ interface HealthRow {
   readonly Checks: readonly { readonly CheckID: string; readonly Status: string }[]
 }
 
-export class Cluster {
+export class ApiCluster implements Cluster {
   readonly #deps: ClusterDeps
 
   constructor(deps: ClusterDeps) {
     this.#deps = deps
   }
 
-  /**
-   * @param awaited the hosts whose agents and checks are worth waiting for
-   * @throws MusterError DEPLOY_TOKEN if the token hides a part of the fleet
-   */
-  async survey(hosts: readonly string[], awaited: readonly string[]): Promise<Survey> {
+  ifReadable<Result>(read: Promise<Result>): Promise<Result | undefined> {
+    return read.catch((error: unknown): undefined => {
+      this.#deps.signal.throwIfAborted()
+      if (!isTransient(error) && !['CLI_ANSWER', 'DEPLOY_TOKEN'].includes(errorCode(error) ?? '')) throw error
+    })
+  }
+
+  async id(): Promise<string> {
+    return (await this.#get<MirrorState>('/v1/operator/mirror')).ClusterID
+  }
+
+  members(): Promise<readonly Member[]> {
+    return this.#get('/v1/agent/members')
+  }
+
+  async servers(): Promise<ServersStatus> {
+    return (await this.#retrying(signal => requestStatus(this.#deps.client, {}, signal))).Servers
+  }
+
+  async statuses(hosts: readonly string[], awaited: readonly string[]): Promise<readonly Portion[]> {
     const deadline = commandClock.monotonic() + this.#deps.patienceMs
     const portions = []
     for (const names of chunks(hosts, hostsPerRequest))
       portions.push(await this.#conclusiveStatus(names, awaited, deadline))
-    const members = await this.#get<readonly Member[]>('/v1/agent/members')
-    const byName = new Map(members.map(member => [member.Name.toLowerCase(), member]))
-    const statuses = portions.flatMap(portion =>
-      portion.hosts.map(name => [name, hostStatus(name, portion, byName.get(name.toLowerCase()))] as const),
+    // A token that hides all members leaves no host to ask about.
+    if (hosts.length === 0) await this.#conclusiveStatus([], [], deadline)
+    return portions
+  }
+
+  async manifest(host: string): Promise<Manifest | NoManifest> {
+    const { client } = this.#deps
+    const read = async (signal: AbortSignal): Promise<Manifest | NoManifest> => {
+      const response = await client.request('GET', `/v1/status/manifest/${pathSegment(host)}`, {}, undefined, signal)
+      if (response.status === 200) return JSON.parse(response.body) as Manifest
+      if (response.status === 403 && /^(?:Permission denied|ACL not found)/.test(response.body))
+        return { cause: 'denied', reason: 'the token may not read the manifest' }
+      // For a rolling upgrade from the previous release, whose servers reject an unknown forwarded request with 403.
+      if ([403, 404, 501].includes(response.status))
+        return { cause: 'old-release', reason: 'the agent or its server is of a release that has no manifest' }
+      if (response.body === manifestTooLarge().message) return { cause: 'too-large', reason: response.body }
+      throw unexpected(response)
+    }
+    return this.#retrying(read, manifestTimeoutMs).catch((error: unknown): NoManifest => {
+      if (!isTransient(error)) throw error
+      return { cause: 'failed', reason: `the manifest cannot be read (${error.message})` }
+    })
+  }
+
+  async servicesOn(host: string): Promise<readonly string[]> {
+    const path = `/v1/catalog/node-services/${pathSegment(host)}`
+    const node = await this.#get<{ readonly Services: readonly HealthRow['Service'][] | null } | null>(
+      path,
+      this.#stale,
     )
-    return { hosts: new Map(statuses), members }
+    return (node?.Services ?? []).map(({ Service }) => Service)
   }
 
   async liveServices(services: ReadonlySet<string>): Promise<LiveServices> {
     const settings = services.size === 0 ? [] : await this.#get<SettingRows>(settingsPath)
     const { onlyPassing, serveCritical } = dnsSettingsOf(settings)
-    const query = this.#deps.allowsStale === true ? { stale: '' } : {}
     const rows = await mapConcurrently([...services], parallelReads, service =>
-      this.#get<readonly HealthRow[]>(`/v1/health/service/${pathSegment(service)}`, query),
+      this.#get<readonly HealthRow[]>(`/v1/health/service/${pathSegment(service)}`, this.#stale),
     )
     return {
       instances: rows.flat().map(instanceOf),
@@ -103,8 +138,7 @@ export class Cluster {
   }
 
   /**
-   * Waits briefly until an agent reports that its `REVISION` is empty. A busy agent could otherwise miss that a copy
-   * has started, and blame it for an earlier failure. An error ends the wait, since the gate reports it.
+   * A busy agent could otherwise miss that a copy has started. An error ends the wait, since the gate reports it.
    */
   async untilCopyIsReported(host: string): Promise<void> {
     const { client, signal } = this.#deps
@@ -119,12 +153,7 @@ export class Cluster {
     signal.throwIfAborted()
   }
 
-  /** Waits as `muster status -wait` does. Yields the last status of each portion of the hosts. */
-  async *gate(
-    hosts: readonly string[],
-    revision: string,
-    waitMs: number,
-  ): AsyncGenerator<{ hosts: readonly string[]; status: FleetStatus }> {
+  async *gate(hosts: readonly string[], revision: string, { waitMs, isFinal }: GateWait): AsyncGenerator<Portion> {
     const { client, io, signal } = this.#deps
     const deadline = commandClock.monotonic() + waitMs
     const err = (text: string): void => {
@@ -133,7 +162,12 @@ export class Cluster {
     }
     for (const node of chunks(hosts, hostsPerRequest)) {
       const request = (limited: AbortSignal) => requestStatus(client, { node, revision, ...gateConditions }, limited)
-      const options = { waitMs: Math.max(0, deadline - commandClock.monotonic()), showsProgress: true, signal }
+      const options = {
+        waitMs: Math.max(0, deadline - commandClock.monotonic()),
+        showsProgress: true,
+        signal,
+        isFinal: (status: FleetStatus) => isFinal({ hosts: node, status }),
+      }
       yield { hosts: node, status: await waitForStatus(request, options, { err }) }
     }
   }
@@ -152,16 +186,23 @@ export class Cluster {
     }
   }
 
+  get #stale(): ApiQuery {
+    return this.#deps.allowsStale === true ? { stale: '' } : {}
+  }
+
   #get<Body>(path: string, query: ApiQuery = {}): Promise<Body> {
     return this.#retrying(signal => this.#deps.client.get<Body>(path, query, signal))
   }
 
-  async #retrying<Result>(request: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+  async #retrying<Result>(
+    request: (signal: AbortSignal) => Promise<Result>,
+    timeoutMs = requestTimeoutMs,
+  ): Promise<Result> {
     const { signal, patienceMs } = this.#deps
     const deadline = commandClock.monotonic() + patienceMs
     for (;;) {
       try {
-        return await withTimeout(signal, requestTimeoutMs, request)
+        return await withTimeout(signal, timeoutMs, request)
       } catch (error) {
         signal.throwIfAborted()
         if (!isTransient(error) || commandClock.monotonic() >= deadline) throw error

@@ -1,27 +1,18 @@
+// Decides which of the names that a deployment would take away must stop it.
 import { memoize } from '../../lib/data/memoize.js'
 import { matchesWildcard } from '../../lib/text/wildcard.js'
-import { stageConflicts } from '../stages/conflicts.js'
-import type { Stages } from '../stages/stages.js'
 import { instanceNames, lower } from './declared-names.js'
 import { lostNames, type LostName } from './lost-names.js'
-import { objectionsTo, toUnevenData, type Objection } from './objections.js'
-import { orderHosts } from './order.js'
-import type { Host, HostSelection, LiveServices } from './types.js'
+import type { Objection } from './objections.js'
+import type { Host, LiveServices } from './types.js'
 
-export interface DeploymentFacts extends HostSelection {
-  /** All directories in `hosts`, as they were before the first copy. */
+export interface NameFacts {
+  /** All hosts, as they were before the first copy. */
   readonly hosts: readonly Host[]
   /** As they are now. */
   readonly live: LiveServices
-  readonly isCommitGiven: boolean
   /** The names and patterns of `-allow-removal`. */
   readonly allowedRemovals: readonly string[]
-  /** Whether only the hosts of `-first` get the commit, all at once, because the cluster cannot verify anything. */
-  readonly isRepair?: boolean
-  /** The hosts that have passed their stages. */
-  readonly done: readonly string[]
-  /** The stages that remain of the previous decision. Undefined plans the remaining hosts again. */
-  readonly stages?: Stages | undefined
 }
 
 export interface Loss extends LostName {
@@ -33,39 +24,34 @@ export interface Loss extends LostName {
   readonly starter: string | undefined
 }
 
-export interface Decision {
-  /** Only before the first stage. An error stops the deployment. */
-  readonly objections: readonly Objection[]
-  /** Those that remain. */
-  readonly stages: Stages
-  /** The names that the next stage must not take away. Before the first stage, also those of all later stages. */
-  readonly losses: readonly Loss[]
+interface Position {
+  /** The hosts that have passed their stages. */
+  readonly done: readonly string[]
+  /** The next stage first. */
+  readonly stages: readonly (readonly string[])[]
 }
 
-/** Decides how a deployment goes on. It is called before each stage. */
-export function decideDeployment(facts: DeploymentFacts): Decision {
-  const { hosts, first, skipped, done, isRepair = false } = facts
-  const concerned = isRepair ? hosts.filter(({ name }) => first.includes(name)) : hosts
-  const remaining = concerned.filter(({ name }) => !skipped.includes(name) && !done.includes(name))
-  const stages = isRepair ? [first] : (facts.stages ?? orderHosts(remaining, first, hosts.length))
-  const isAllowed = removalTest(facts)
+/**
+ * Returns the names that the next stage must not take away. Before the first stage, it adds those that the whole commit
+ * removes.
+ */
+export function checkStage(facts: NameFacts, { done, stages }: Position): readonly Loss[] {
+  const { hosts, live } = facts
+  const named = (names: readonly string[]): readonly Host[] => hosts.filter(({ name }) => names.includes(name))
+  const passed = named(done)
   const lostBy = (receiving: readonly Host[], countsAdditions: boolean): readonly LostName[] => {
-    const unchanged = hosts.filter(host => !receiving.includes(host))
-    const others = unchanged.filter(({ name }) => !done.includes(name))
-    const rollout = { receiving, others, done: unchanged.filter(({ name }) => done.includes(name)), countsAdditions }
-    return lostNames(rollout, facts.live)
+    const others = hosts.filter(host => !receiving.includes(host) && !passed.includes(host))
+    return lostNames({ receiving, others, done: passed, countsAdditions }, live)
   }
+  const remaining = named(stages.flat())
   const overall = lostBy(remaining, true)
-  const inStage = lostBy(
-    remaining.filter(({ name }) => stages[0]?.includes(name)),
-    false,
-  )
+  const inStage = lostBy(named(stages[0] ?? []), false)
+  const lost =
+    done.length === 0 ? [...overall, ...inStage.filter(one => !overall.some(({ name }) => name === one.name))] : inStage
+  if (lost.length === 0) return []
+  const isAllowed = removalTest(facts)
   const canStart = memoize((host: Host) => lostBy([host], false).every(isAllowed))
-  const isFirstStage = done.length === 0
-  const losses = [
-    ...(isFirstStage ? overall : []),
-    ...inStage.filter(({ name }) => !isFirstStage || !overall.some(one => one.name === name)),
-  ]
+  return lost
     .filter(loss => !isAllowed(loss))
     .map(loss => {
       const isPermanent = overall.some(({ name }) => name === loss.name || name === loss.service)
@@ -73,17 +59,6 @@ export function decideDeployment(facts: DeploymentFacts): Decision {
       const starter = isPermanent ? undefined : gainers.slice(0, 1).find(canStart)
       return { ...loss, isPermanent, gainers: gainers.map(({ name }) => name), starter: starter?.name }
     })
-  if (!isFirstStage) return { objections: [], stages, losses }
-  const conflicts = stageConflicts(
-    remaining.map(({ changes }) => changes),
-    stages,
-  )
-  const objections = [
-    ...objectionsTo(concerned, facts, facts.isCommitGiven),
-    ...(isRepair ? [] : [...toUnevenData(hosts), ...conflicts]),
-    ...unusedAllowances(facts),
-  ]
-  return { objections, stages, losses }
 }
 
 /** A service covers its tags. */
@@ -99,7 +74,7 @@ const gainersOf = (name: string, hosts: readonly Host[]): readonly Host[] =>
   hosts.filter(({ before, after }) => instanceNames(after).has(name) && !instanceNames(before).has(name))
 
 /** Every host that takes a name away must allow that, so that the trailers which one host has missed do not count. */
-function removalTest({ hosts, allowedRemovals }: DeploymentFacts): (loss: LostName) => boolean {
+function removalTest({ hosts, allowedRemovals }: NameFacts): (loss: LostName) => boolean {
   const declared = new Set(hosts.flatMap(({ after }) => namesIn(after)))
   const isAllowedOn = ({ base }: Host, loss: LostName): boolean =>
     typeof base === 'object'
@@ -108,7 +83,7 @@ function removalTest({ hosts, allowedRemovals }: DeploymentFacts): (loss: LostNa
     allowedRemovals.some(pattern => covers(pattern, loss)) || loss.hosts.every(host => isAllowedOn(host, loss))
 }
 
-function unusedAllowances({ hosts, allowedRemovals }: DeploymentFacts): readonly Objection[] {
+export function unusedAllowances({ hosts, allowedRemovals }: Omit<NameFacts, 'live'>): readonly Objection[] {
   if (allowedRemovals.length === 0 || hosts.some(({ isBeforeIncomplete }) => isBeforeIncomplete)) return []
   const names = [...new Set(hosts.flatMap(({ before }) => namesIn(before)))]
   return allowedRemovals

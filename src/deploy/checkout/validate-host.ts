@@ -1,0 +1,58 @@
+// Rejects what the files of a host alone show to be wrong. What depends on its machine is left to the first stage.
+import path from 'node:path'
+import {
+  loadOnce,
+  maskExpanded,
+  validateLoad,
+  type ConfigLoadOptions,
+  type Diagnostic,
+  type Validation,
+} from '../../config/index.js'
+import { entriesOf } from '../layout/host-files.js'
+import { scriptErrors } from './script-errors.js'
+import type { Unpacked } from './unpacked.js'
+
+/** These are about a named file, as it is where the command runs. */
+const aboutNamedFile = ['missing-file', 'unreadable', 'bad-certificate']
+/** No agent reads such a file, but its author may have meant it as configuration. */
+const resemblesConfig = /\.(?:ya?ml|jsn|json\w*|hcl)\b/i
+
+/** These warnings stop no deployment. Any other warning does. */
+export const isAdvice = ({ code }: Diagnostic): boolean => code === 'skipped-file' || code === 'unused-role'
+
+/** The positions are those in the temporary directory. */
+export async function validateHost(unpacked: Unpacked, options: ConfigLoadOptions): Promise<Validation> {
+  const load = loadOnce(unpacked.side.paths, options)
+  const validation = validateLoad(load)
+  const diagnostics = [
+    ...validation.diagnostics.filter(one => applies(one, unpacked)),
+    ...load.contents.flatMap(content => scriptErrors(content, unpacked)),
+    ...(await templateErrors(validation, unpacked)),
+  ]
+  return { ...validation, diagnostics: maskExpanded(diagnostics, load.secrets) }
+}
+
+function applies({ code, message, at }: Diagnostic, unpacked: Unpacked): boolean {
+  if (code === 'empty-directory') return false
+  if (aboutNamedFile.includes(code)) return message.includes(unpacked.location.root)
+  if (code !== 'skipped-file' || at === undefined) return true
+  if (unpacked.fileAt(at.file) !== undefined) return resemblesConfig.test(path.basename(at.file))
+  // A subdirectory with HCL files alone is most likely for `muster template`.
+  const directory = `${path.relative(unpacked.location.root, at.file).replaceAll(path.sep, '/')}/`
+  return entriesOf(unpacked.files, unpacked.location.name).some(
+    ([one]) => one.startsWith(directory) && one.endsWith('.json5'),
+  )
+}
+
+async function templateErrors({ templates }: Validation, unpacked: Unpacked): Promise<readonly Diagnostic[]> {
+  const { root, name } = unpacked.location
+  const declared = templates.filter(({ definition: { source } }) => source === '' || unpacked.fileAt(source))
+  const named = new Set(declared.map(({ definition }) => unpacked.fileAt(definition.source)))
+  const others = entriesOf(unpacked.files, name).filter(([one, file]) => one.endsWith('.ctmpl') && !named.has(file))
+  if (declared.length + others.length === 0) return []
+  const { syntaxDiagnostics, templateDiagnostics } = await import('../../consumers/template/index.js')
+  return [
+    ...declared.flatMap(templateDiagnostics),
+    ...others.flatMap(([one, file]) => syntaxDiagnostics(`${root}/${one}`, file.content)),
+  ]
+}
