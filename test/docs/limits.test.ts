@@ -32,8 +32,8 @@ const sources: Readonly<Record<string, string>> = {
     'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
-  'Files that `deploy` copies from `common`, and likewise from the directory of a host': 'deploy/git/trees maxDeployedFiles',
-  'Time for each of the two copies to a host, unless `-wait` is longer': 'cli/deploy/copy maxCopyMs',
+  'Files that `deploy` copies from `common`, and likewise from the directory of a host': 'deploy/layout/file-source maxDeployedFiles',
+  'Time for each of the three copies to a host, and for its restart, unless `-wait` is longer': 'deploy/run/rollout maxCopyMs',
   'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
   'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
   'Checks that are listed for each of the problems `advisory-failing`, `alias-unreadable` and `check-retained`':

@@ -94,6 +94,10 @@ export class Printer implements Reporter {
     if (sections.every(lines => lines === '')) this.step('No changes.')
   }
 
+  restarts(hosts: readonly string[]): void {
+    this.print(`\nWill need a restart: ${printable(hosts.join(', '))}\n`)
+  }
+
   acted(host: string, action: 'copy' | 'restart', failure: Failure | undefined): void {
     const success = action === 'copy' ? 'copied' : 'restarted'
     const failed = this.paint('red', `the ${action} failed`)

@@ -4,10 +4,12 @@ import {
   loadOnce,
   maskExpanded,
   validateLoad,
+  type ConfigContent,
   type ConfigLoadOptions,
   type Diagnostic,
   type Validation,
 } from '../../config/index.js'
+import { sameData } from '../../lib/data/plain-data.js'
 import { entriesOf } from '../layout/host-files.js'
 import { scriptErrors } from './script-errors.js'
 import type { Unpacked } from './unpacked.js'
@@ -24,13 +26,29 @@ export const isAdvice = ({ code }: Diagnostic): boolean => code === 'skipped-fil
 export async function validateHost(unpacked: Unpacked, options: ConfigLoadOptions): Promise<Validation> {
   const load = loadOnce(unpacked.side.paths, options)
   const validation = validateLoad(load)
+  const missing = load.contents.flatMap(content => missingFiles(content, unpacked))
   const diagnostics = [
-    ...validation.diagnostics.filter(one => applies(one, unpacked)),
+    ...missing,
+    ...validation.diagnostics.filter(one => applies(one, unpacked) && !missing.some(({ at }) => sameData(at, one.at))),
     ...load.contents.flatMap(content => scriptErrors(content, unpacked)),
     ...(await templateErrors(validation, unpacked)),
   ]
   return { ...validation, diagnostics: maskExpanded(diagnostics, load.secrets) }
 }
+
+const missingFiles = (content: ConfigContent, unpacked: Unpacked): readonly Diagnostic[] =>
+  content.namedFiles
+    .filter(
+      ({ file }) =>
+        file.startsWith(`${unpacked.location.localTarget}/`) && !unpacked.fileAt(path.posix.normalize(file)),
+    )
+    .map(({ path: key, file }) => ({
+      severity: 'error',
+      code: 'missing-file',
+      at: content.locate(key),
+      message: `${file} is not among the files that this host gets`,
+      hint: 'commit it, or correct the path',
+    }))
 
 function applies({ code, message, at }: Diagnostic, unpacked: Unpacked): boolean {
   if (code === 'empty-directory') return false

@@ -82,6 +82,8 @@ export interface Reporter {
   /** The stages from number `started` on. */
   stages(started: number, stages: Stages): void
   changes(stages: readonly (readonly HostComparison[])[]): void
+  /** The hosts that a dry run expects to need a restart. */
+  restarts(hosts: readonly string[]): void
   acted(host: string, action: 'copy' | 'restart', failure: Failure | undefined): void
   verified(hosts: readonly string[], unverified: readonly AgentGroup[]): void
   failed(portion: Portion): void

@@ -81,7 +81,7 @@ export class Rollout {
     for (const { host, comparison } of stages.flat())
       if (host.needsRestart || comparison.settings.some(({ needsRestart }) => needsRestart))
         record.restarts.add(host.name)
-    if (record.restarts.size > 0) reporter.step(`Will need a restart: ${[...record.restarts].join(', ')}`)
+    if (record.restarts.size > 0) reporter.restarts([...record.restarts])
     return stop ?? loss ?? 'planned'
   }
 

@@ -1,68 +1,10 @@
 // What `muster deploy` makes of commits and clones. A stub stands in for the cluster.
 import fs from 'node:fs'
-import t, { type Test } from 'tap'
-import { kvPath } from '../../../src/cli/kv/keys.js'
-import { startApiStub } from '../../support/api-stub.js'
+import t from 'tap'
 import { expectedMessage, listen, programs } from '../other-programs.js'
 import { coloredParts } from '../../support/colors.js'
+import { start, threeHosts, web } from './stub-cluster.js'
 import { localCopy, Workspace, type Files } from './support.js'
-
-const web = (port: number) => ({ service: { name: 'web', port } })
-const threeHosts = {
-  'common/empty.json': {},
-  'hosts/a/web.json': web(1),
-  'hosts/b/web.json': web(1),
-  'hosts/c/web.json': web(1),
-}
-
-/** Every agent is healthy, and runs what `revisions` has. */
-async function start(t: Test, files: Files = threeHosts) {
-  const workspace = new Workspace(t)
-  const revisions = new Map<string, string>()
-  const isBetweenCopies = (): boolean => /\?node=[^&]*&settled/.test(requests.at(-1) ?? '')
-  const status = () => ({
-    body: {
-      State: 'ok',
-      Agents: { Unknown: [] },
-      Revisions: [...revisions].map(([host, Revision]) => ({ Revision, Directory: `/d/hosts/${host}`, Nodes: [host] })),
-      Unmet: isBetweenCopies() ? [{ Code: 'revision', Message: 'REVISION is missing, empty or invalid' }] : [],
-      Unverified: [],
-      Problems: [],
-    },
-  })
-  const lock = { Key: 'k', Session: 's', Flags: 'flags', Value: null, LockIndex: 1, CreateIndex: 1, ModifyIndex: 1 }
-  const key = kvPath('muster/deploy/.lock')
-  const instances = (ID: string, nodes: string[]) => ({
-    body: nodes.map(Node => ({ Node: { Node }, Service: { ID, Service: ID }, Checks: [] })),
-  })
-  const { port, requests } = await startApiStub(t, {
-    'GET /v1/status/fleet': status,
-    'GET /v1/agent/members': { body: [{ Name: 'extra', Status: 1, Tags: {} }] },
-    'GET /v1/agent/config/settings': { body: [] },
-    'GET /v1/health/service/web': instances('web', ['a', 'b', 'c']),
-    'GET /v1/health/service/cart': instances('cart', ['a', 'b']),
-    'PUT /v1/session/create': { body: { ID: 's' } },
-    'PUT /v1/session/renew/s': {},
-    'PUT /v1/session/destroy/s': {},
-    [`GET ${key}`]: {
-      body: JSON.stringify([lock]).replace('"flags"', '3304740253564472344'),
-      headers: { 'X-Consul-Index': '1' },
-    },
-    [`PUT ${key}`]: { body: 'true' },
-  })
-  const runs = (revision: string, hosts = 'abc') => {
-    for (const host of hosts) revisions.set(host, revision)
-  }
-  const deploy = (args: readonly string[], options = {}) => workspace.deploy(port, args, options)
-  const stages = async (args: readonly string[] = [], options = {}) => {
-    const { out, err } = await deploy(['-dry-run', '-format=json', ...args], options)
-    const { Stages, Outcome } = JSON.parse(out) as { Stages: string[][]; Outcome: string }
-    return Outcome === 'planned' ? Stages.map(stage => stage.join('')).join(' ') : `${Outcome}: ${err}`
-  }
-  const first = await workspace.commit(files)
-  runs(first)
-  return { workspace, first, runs, deploy, stages, requests }
-}
 
 t.test('each host is compared with the commit that it runs, whichever clone deploys', async t => {
   const { workspace, first, runs, stages, deploy, requests } = await start(t)
@@ -74,7 +16,7 @@ t.test('each host is compared with the commit that it runs, whichever clone depl
   })
   t.equal(await stages(), 'a bc')
   runs(second.slice(0, 7), 'a')
-  t.equal(await stages(), 'b ac', 'an abbreviated ID is resolved')
+  t.equal(await stages(), 'abc', 'an abbreviated ID is resolved, and that host has proven the change')
   t.notOk(
     requests.some(request => request.startsWith('PUT')),
     'a dry run takes no lock',
@@ -84,12 +26,12 @@ t.test('each host is compared with the commit that it runs, whichever clone depl
     'git clone -q --depth=1 "file://$PWD" ../shallow; git init -q ../stale; cd ../stale; git fetch -q ../repo "$1"; git checkout -q "$1"',
     first,
   )
-  t.equal(await stages([], { clone: 'shallow' }), 'b ac')
+  t.equal(await stages([], { clone: 'shallow' }), 'abc')
   t.match(await stages([], { clone: 'stale' }), /^rejected: .*a: the running commit \w+ is not in this clone/s)
   t.equal(await stages(['-first=a'], { clone: 'stale' }), 'a bc')
-  await workspace.sh('git -C ../stale remote add origin "$PWD"')
+  await workspace.sh('git -C ../stale remote add upstream "$PWD"')
   t.match(await stages([], { clone: 'stale' }), /^rejected: .*a: HEAD does not contain the running commit/s)
-  t.equal(await stages([first], { clone: 'stale' }), 'a bc')
+  t.equal(await stages([first], { clone: 'stale' }), 'abc')
 
   workspace.write({ 'repo/hosts/c/web.json': 'invalid' })
   t.match(await deploy(['-dry-run'], { clone: 'repo/hosts' }), {
@@ -137,7 +79,7 @@ t.test('names, revisions and messages stay text', async t => {
   t.match(await deploy([]), { code: 1, err: /is no host name for ssh/ })
   t.match(await deploy(['--', '--output=pwned']), { code: 1, err: /names no commit/ })
   for (const flag of ['-user=-oProxyCommand=x', '-target=/a;b', '-target=/'])
-    t.match(await deploy([flag]), { code: 1, err: /usage:/ }, flag)
+    t.match(await deploy([flag]), { code: 1, err: /is no user name|is not a plain absolute path/ }, flag)
   t.match(await deploy([localCopy]), {
     code: 0,
     err: /a: the revision "--output=pwned" is no commit ID.*b: the revision "HEAD"/s,
@@ -199,7 +141,20 @@ t.test('a commit that cannot be copied, or is invalid on any host, exits with 1'
     [{ 'common/d/big': 'version https://git-lfs.github.com/spec/v1\n' }, /stored through a git filter/],
     [{ 'common/empty.json': undefined }, /has no directory common/],
     [{ 'hosts/web.json': web(1) }, /would reach no machine/],
-    [{ 'hosts/c/cart.jsn': {} }, /^hosts\/c\/cart\.jsn:1:1 warning/],
+    [{ 'hosts/C/x.json': {} }, /has C and c for the same node/],
+    [
+      { '.gitattributes': 'lib/* filter=sops', 'lib/x': '', 'common/x': '-> ../lib/x' },
+      /"common\/x" is stored through a git filter/,
+    ],
+    [{ 'common/d/a.ctmpl': 'x\n{{ range service "a" }}' }, /^common\/d\/a\.ctmpl:2:\d+ error bad-template/],
+    [{ 'hosts/c/k.json': { kv: [{ key: 'k', value: 'v' }] } }, /error servers-only/],
+    [{ 'deploy.json5': '{\n  role: {} }' }, /^deploy\.json5:2:3 error unknown-key.*"roles"/],
+    [{ 'deploy.json5': { roles: { web: 'a' } } }, /"roles" must be an object such as/],
+    [{ 'deploy.json5': { user: '-oProxyCommand=x' } }, /"user" must be a user name/],
+    [
+      { 'deploy.json5': { roles: { r: ['a'] } }, 'roles/r/empty.json': {} },
+      /"roles\/r\/empty.json" collides with "common\/empty.json"/,
+    ],
     [
       { 'hosts/c/a.json': '{ pid_file: "/etc/muster-deploy/p", prot: 1 }' },
       /^hosts\/c\/a\.json:1:37 error unknown-key.*\n.*"\/etc\/muster-deploy\/p"/,
@@ -210,19 +165,20 @@ t.test('a commit that cannot be copied, or is invalid on any host, exits with 1'
     t.match(await deploy([localCopy, '-skip=c']), { code: 1, err: message })
     await workspace.sh('git reset -q --hard "$1"', first)
   }
-  t.strictSame(requests, [])
+  t.strictSame(new Set(requests), new Set(['GET /v1/agent/members']), 'it needs neither the lock nor a leader')
 })
 
 t.test('the rollback skips a host that no copy has reached, and does not rely on its report', async t => {
   const { workspace, first, deploy } = await start(t)
   await workspace.commit({ 'common/cart.json': { service: { name: 'cart' } } })
-  workspace.write({ 'bin/rsync': '#!/bin/sh\ncase "$*" in *@c:*) exit 12;; esac\n' })
+  workspace.write({ 'bin/rsync': '#!/bin/sh\ncase "$*" in *@c:*) echo "ssh: Connection refused"; exit 12;; esac\n' })
   const { out } = await deploy(['-format=json'], { env: { RSYNC_RSH: 'unused' } })
   t.match(JSON.parse(out), { Rollback: `muster deploy ${first} -skip=c -allow-removal=cart` })
 })
 
 t.test('on a terminal, the verdicts of a deployment have colors', async t => {
-  const { workspace, deploy } = await start(t)
+  const { workspace, deploy } = await start(t, threeHosts, { hasManifests: true })
+  await deploy([localCopy])
   const colors = async (...args: readonly string[]) => {
     const { out, err } = await deploy(args, { color: true })
     return coloredParts(out + err).map(part => part.replaceAll(/\b[\da-f]{10}\b/g, 'ID'))
@@ -240,7 +196,7 @@ t.test('on a terminal, the verdicts of a deployment have colors', async t => {
 t.test('a missing program is named', async t => {
   const { workspace, deploy } = await start(t)
   const env = { PATH: workspace.path('bin') }
-  t.match(await deploy([], { env }), { code: 1, err: /git, rsync, and ssh are not installed/ })
+  t.match(await deploy([], { env }), { code: 1, err: /git is not installed/ })
   fs.mkdirSync(env.PATH)
   fs.symlinkSync(await workspace.sh('command -v git'), workspace.path('bin/git'))
   t.match(await deploy([], { env }), { code: 1, err: /rsync and ssh are not installed.*-copy/s })
@@ -249,11 +205,15 @@ t.test('a missing program is named', async t => {
 
 t.test('after a failed copy, the running copies end and no other starts', async t => {
   const hosts = Array.from({ length: 80 }, (_, i) => `h${String(i).padStart(2, '0')}`)
-  const { workspace, deploy, runs, first, requests } = await start(t, {
-    'common/empty.json': {},
-    ...Object.fromEntries(hosts.map(host => [`hosts/${host}/empty.json`, {}])),
-  })
-  runs(first, hosts as never)
+  const { workspace, deploy, runs, first, requests } = await start(
+    t,
+    {
+      'common/empty.json': {},
+      ...Object.fromEntries(hosts.map(host => [`hosts/${host}/empty.json`, {}])),
+    },
+    { members: [] },
+  )
+  runs(first, hosts)
   const second = await workspace.commit({})
   // The other copies wait until the first has failed.
   const copy = `echo "$MUSTER_HOST $(cat "$MUSTER_SOURCE/hosts/$MUSTER_HOST/REVISION")" >> ../copies
@@ -261,7 +221,7 @@ t.test('after a failed copy, the running copies end and no other starts', async 
     until [ -s ../failed ] && [ ! -e "$(cat ../failed)" ]; do sleep 0.05; done`
   const { code, out, err } = await deploy([`-copy=${copy}`, '-format=json'])
   t.match([code, err], [2, /h00: the copy failed: exit status 3\n +no route to https:\/\/u:[^s]/])
-  const others = hosts.slice(1, 16).flatMap(host => [`${host} `, `${host} ${second}`])
+  const others = hosts.slice(1, 16).flatMap(host => [`${host} `, `${host} `, `${host} ${second}`])
   t.strictSame(workspace.read('copies')?.split('\n').slice(0, -1).sort(), ['h00 ', ...others])
   t.match(JSON.parse(out), {
     Outcome: 'failed',
@@ -287,4 +247,27 @@ void t.test('nothing is copied if another program has the port of the agent', as
       )
   }
   t.equal(workspace.read('copies'), undefined)
+})
+
+t.test('a squash merge undoes nothing, and only a commit ID or a tag may go back', async t => {
+  const { workspace, first, runs, stages, deploy } = await start(t)
+  await workspace.sh('git branch -m main; git branch old; git tag v1; git checkout -q -b fix')
+  runs(await workspace.commit({ 'hosts/a/web.json': web(2) }, 'Move web'))
+  await workspace.sh('git checkout -q main')
+  await workspace.commit({ 'common/cart.json': { service: { name: 'cart' } } })
+  t.match(await stages(), /^rejected: .*Error: a: HEAD does not contain/s)
+  await workspace.sh('git merge -q --squash fix; git commit -q -m Squash')
+  await workspace.commit({ 'hosts/a/web.json': web(3) })
+  t.equal(await stages(), 'a bc')
+  for (const name of ['old', 'refs/heads/old'])
+    t.match(
+      await stages([name]),
+      new RegExp(`^rejected: .*a: ${name} does not contain.*muster deploy ${first.slice(0, 7)}`, 's'),
+    )
+  for (const name of ['v1', first, 'fix~1'])
+    t.match(await deploy(['-dry-run', name]), { code: 0, err: /a: this deployment undoes .* "Move web"/ })
+  await workspace.sh('git tag old main')
+  t.match(await deploy(['-dry-run', 'old']), { code: 1, err: /"old" is ambiguous/ })
+  workspace.write({ 'repo/.git/config': '[' })
+  t.match(await deploy(['-dry-run']), { code: 1, err: /bad config line/ })
 })

@@ -63,4 +63,4 @@ export class Workspace {
 }
 
 /** Copies into `machines/NAME`, and logs each host in `copies`. */
-export const localCopy = `-copy=echo "$MUSTER_HOST" >> ../copies && mkdir -p ../machines && rsync -rpc --delete "$MUSTER_SOURCE/" "../machines/$MUSTER_HOST/"`
+export const localCopy = `-copy=echo "$MUSTER_HOST" >> ~/copies && mkdir -p ~/machines && rsync -rpc --delete "$MUSTER_SOURCE/" ~/machines/"$MUSTER_HOST/"`

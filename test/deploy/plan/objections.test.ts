@@ -1,5 +1,6 @@
 import t from 'tap'
-import { basesOf, selectHosts, type Host } from '../../../src/deploy/index.js'
+import { basesOf } from '../../../src/deploy/plan/history.js'
+import type { Host } from '../../../src/deploy/plan/types.js'
 import { base, decide, type Situation } from './support.js'
 
 const diverged = { base: { ...base, isContained: false } }
@@ -12,16 +13,37 @@ t.test('a host that cannot be deployed to safely stops the deployment, unless th
     [{ absence: 'it is down', isAlive: false }, { skipped: ['s'] }, /^$/],
     [{ absence: 'it is down' }, { first: ['a'], isRepair: true }, /^$/],
     [{ absence: 'it is down' }, { first: ['s'], isRepair: true }, /^warning s: it is down/],
-    [{ absence: 'it is down' }, { done: ['a'] }, /^$/],
     [{}, { skipped: ['s'] }, /^error s: a running server cannot be skipped/],
     [{ isServer: false, trouble: 'failed' }, { skipped: ['s'] }, /^warning s: skipped, although/],
-    [{ base: 'none', revision: '' }, {}, /^warning s: no revision runs yet, so the names .* go unseen$/],
-    [{ base: 'none', revision: '--all' }, {}, /^warning s: the revision "--all" is no commit ID/],
+    [{ base: 'none', revision: '' }, {}, /^$/],
+    [
+      { base: 'none', revision: '', isBeforeIncomplete: true },
+      {},
+      /^warning s: no revision runs yet, so the names .* go unseen$/,
+    ],
+    [
+      { base: 'none', revision: '--all', isBeforeIncomplete: true },
+      {},
+      /^warning s: the revision "--all" is no commit ID/,
+    ],
     [{ base: 'missing' }, {}, /^error s: the running commit a{10} is not in this clone/],
     [{ base: 'missing' }, { first: ['s'] }, /^warning s: the running commit/],
     [diverged, {}, /^error s: HEAD does not contain/],
     [diverged, { first: ['s'] }, /^error s: HEAD does not contain/],
-    [diverged, { isCommitGiven: true }, /^$/],
+    [diverged, { commit: { name: 'main', id: 'c', isFixed: false } }, /^error s: main does not contain/],
+    [
+      diverged,
+      { commit: { name: 'v1', id: 'c', isFixed: true } },
+      /^warning s: .* undoes the running commit a{10} "Fix"$/,
+    ],
+    [
+      { noManifest: { cause: 'old-release', reason: 'it is old' } },
+      {},
+      /^warning s: it is old, so changes made by hand/,
+    ],
+    [{ noManifest: { cause: 'failed', reason: 'it hangs' } }, {}, /^error s: it hangs, so changes made by hand/],
+    [{ noManifest: { cause: 'too-large', reason: 'it is large' } }, {}, /^error s: it is large/],
+    [{ noManifest: { cause: 'failed', reason: 'it hangs' } }, { overwritten: ['s'] }, /^warning s: it hangs/],
     [{ isBeforeIncomplete: true }, {}, /^warning s: the files of the running commit are missing or invalid/],
     [{}, { allowedRemovals: ['web', 'wbe'] }, /^warning -allow-removal: no host declares a name that matches "wbe"$/],
   ]
@@ -73,24 +95,6 @@ t.test('a change of declared data on only some servers gets a warning, unless th
   t.strictSame(messages({ fields: { s2: { revision: 'b' } } }), [])
 })
 
-t.test('-first and -skip accept patterns, and reject what they cannot mean', async t => {
-  const hosts = ['db', 'Web-1', 'web-2']
-  t.strictSame(selectHosts(hosts, { first: ['web-2', 'WEB-*'], skip: ['d?'] }), {
-    first: ['web-2', 'Web-1'],
-    skipped: ['db'],
-  })
-  const table: readonly [string[], string[], string[], { message: RegExp; hint?: RegExp }][] = [
-    [hosts, ['wbe-2'], [], { message: /-first: no directory/, hint: /"web-2"/ }],
-    [hosts, [], ['db,web-2'], { message: /-skip: no directory/, hint: /repeat -skip/ }],
-    [hosts, ['db'], ['d*'], { message: /both name db/ }],
-    [hosts, [], ['*'], { message: /leaves no host/ }],
-    [['a*', 'b'], [], [], { message: /"hosts\/a\*" has \* or \?/ }],
-    [['a', 'A'], [], [], { message: /a and A in hosts are for the same node/ }],
-  ]
-  for (const [names, first, skip, error] of table)
-    t.throws(() => selectHosts(names, { first, skip }), { code: 'DEPLOY_HOSTS', hint: /./, ...error })
-})
-
 t.test('a base has the trailers that it lacks, and is unfinished while a host runs the restored files', async t => {
   const commits = new Map(
     Object.entries({
@@ -102,9 +106,21 @@ t.test('a base has the trailers that it lacks, and is unfinished while a host ru
   )
   const history = { commits, hasSameFiles: (id: string) => id === 'first' }
   t.strictSame(Object.fromEntries(basesOf('revert', ['first', 'bad', 'side'], history)), {
-    first: { id: 'first', isContained: true, isUnfinished: false, allowedRemovals: ['a', 'v*.b'] },
-    bad: { id: 'bad', isContained: true, isUnfinished: true, allowedRemovals: [] },
-    side: { id: 'side', isContained: false, isUnfinished: false, allowedRemovals: ['a', 'v*.b', 'old'] },
+    first: {
+      id: 'first',
+      subject: 'Allow-Removal: old',
+      isContained: true,
+      isUnfinished: false,
+      allowedRemovals: ['a', 'v*.b'],
+    },
+    bad: { id: 'bad', subject: 'Squash', isContained: true, isUnfinished: true, allowedRemovals: [] },
+    side: {
+      id: 'side',
+      subject: 'Allow-Removal: side',
+      isContained: false,
+      isUnfinished: false,
+      allowedRemovals: ['a', 'v*.b', 'old'],
+    },
   })
   t.equal(basesOf('revert', ['bad'], history).get('bad')?.isUnfinished, false, 'every host has received it')
   const edited = basesOf('revert', ['first', 'bad'], { commits, hasSameFiles: () => false })

@@ -31,7 +31,6 @@ const cases: readonly (readonly [title: string, fleet: Fleet, situation: Situati
     'd | c | a | b',
   ],
   ['the remaining hosts get new canaries', edited, { done: ['a'] }, 'b | c d'],
-  ['stages that are given stay', edited, { done: ['a'], stages: [['b', 'c', 'd']] }, 'b c d'],
   ['a host gains a service before another loses it', { a: 'web >', b: '> web' }, {}, 'b | a'],
   ['a host gains a tag before another loses it', { a: 'db:main > db', b: 'db > db:main' }, {}, 'b | a'],
   ['a query follows the instances that it selects', { a: '> new', s: 'q=old > q=new', z: 'old' }, {}, 'a | s z'],

@@ -1,7 +1,14 @@
 import type { DeclaredNames } from '../../../src/deploy/plan/declared-names.js'
 import { instanceKey } from '../../../src/deploy/plan/declared-names.js'
-import type { Base } from '../../../src/deploy/plan/types.js'
-import { decideDeployment, type DeploymentFacts, type Host, type LiveInstance } from '../../../src/deploy/index.js'
+import { noFiles } from '../../../src/deploy/layout/host-files.js'
+import { checkStage } from '../../../src/deploy/plan/losses.js'
+import {
+  planDeployment,
+  planRepair,
+  remainingStages,
+  type PlanFacts,
+} from '../../../src/deploy/plan/plan-deployment.js'
+import type { Base, Host, LiveInstance, LiveServices } from '../../../src/deploy/plan/types.js'
 
 /**
  * What a host declares, as words:
@@ -44,7 +51,15 @@ function namesOf(node: string, text: Declarations): DeclaredNames {
   return { instances: new Map(instances), queries: new Map(queries), nodeMeta: new Map([[node, {}]]) }
 }
 
-export const base: Base = { id: 'a'.repeat(40), isContained: true, isUnfinished: false, allowedRemovals: [] }
+export const base: Base = {
+  id: 'a'.repeat(40),
+  subject: 'Fix',
+  isContained: true,
+  isUnfinished: false,
+  allowedRemovals: [],
+}
+
+export const noRisks = { services: new Set<string>(), general: [], specific: new Map<string, string>() }
 
 /** @param change `BEFORE > AFTER`, or one side if nothing changes. The name of a server starts with `s`. */
 export function hostOf(name: string, change: string, fields: Partial<Host> = {}): Host {
@@ -64,7 +79,17 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
   return {
     name,
     base,
-    changes: { host: name, edits, removals, gains: [], losses: [], changesData },
+    changes: { host: name, edits, removals, gains: [], losses: [], changesData, risks: noRisks },
+    definitions: new Set(edits),
+    files: noFiles,
+    changedPaths: [],
+    // So that no host proves anything for another.
+    hasStrayFiles: true,
+    drift: [],
+    noManifest: undefined,
+    target: undefined,
+    unverified: [],
+    needsRestart: false,
     before: namesOf(name, from),
     isBeforeIncomplete: false,
     after: namesOf(name, to),
@@ -80,13 +105,17 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
   }
 }
 
-export interface Situation extends Partial<Omit<DeploymentFacts, 'hosts' | 'live'>> {
+export interface Situation extends Partial<Omit<PlanFacts, 'hosts'>> {
+  readonly isRepair?: boolean
+  readonly done?: readonly string[]
+  /** Those that remain of an earlier plan. */
+  readonly stages?: readonly (readonly string[])[]
   readonly fields?: Readonly<Record<string, Partial<Host>>>
   /** The status of the instances on a host, if it is not `passing`. */
   readonly status?: Readonly<Record<string, string>>
   /** By host: the instances that no file declares. */
   readonly registered?: Readonly<Record<string, string>>
-  readonly live?: Partial<DeploymentFacts['live']>
+  readonly live?: Partial<LiveServices>
 }
 
 export type Fleet = Readonly<Record<string, string>>
@@ -122,6 +151,11 @@ export function decide(fleet: Fleet, situation: Situation = {}) {
     servesCritical: () => false,
     ...situation.live,
   }
-  const defaults = { first: [], skipped: [], done: [], allowedRemovals: [], isCommitGiven: false }
-  return decideDeployment({ ...defaults, ...situation, hosts, live })
+  const commit = { name: 'HEAD', id: 'c'.repeat(40), isFixed: false }
+  const facts = { first: [], skipped: [], overwritten: [], allowedRemovals: [], commit, ...situation, hosts, live }
+  const { done = [], isRepair = false } = situation
+  const plan = (isRepair ? planRepair : planDeployment)(facts)
+  const passed = hosts.filter(({ name }) => done.includes(name)).map(host => ({ host, unverified: 'all' as const }))
+  const stages = situation.stages ?? (done.length === 0 ? plan.stages : remainingStages(facts, passed))
+  return { ...plan, stages, losses: checkStage(facts, { done, stages }) }
 }

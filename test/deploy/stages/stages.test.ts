@@ -5,6 +5,7 @@ import { stageConflicts } from '../../../src/deploy/stages/conflicts.js'
 import { deploymentStages } from '../../../src/deploy/stages/stages.js'
 import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
+import { noRisks } from '../plan/support.js'
 
 /** By host: `+web` gains a service, `-web` loses it, `~web` edits something, and `data` changes declared data. */
 type Fleet = Readonly<Record<string, string>>
@@ -16,7 +17,7 @@ const hostsOf = (fleet: Fleet): readonly HostChanges[] =>
     const gains = marked('+')
     const losses = marked('-')
     const edits = [...gains, ...marked('~')]
-    return { host, edits, removals: losses, gains, losses, changesData: words.includes('data') }
+    return { host, edits, removals: losses, gains, losses, changesData: words.includes('data'), risks: noRisks }
   })
 
 const cases: readonly (readonly [title: string, fleet: Fleet, stages: string, warnings?: readonly string[]])[] = [

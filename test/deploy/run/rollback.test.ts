@@ -1,5 +1,5 @@
 import t from 'tap'
-import { rollbackBase } from '../../../src/cli/deploy/rollback.js'
+import { rollbackBase } from '../../../src/deploy/run/rollback.js'
 
 /**
  * Each word is the base of a host, or `-` for none. `!` marks a base that has failed, and `?` a base on top of which
@@ -8,7 +8,7 @@ import { rollbackBase } from '../../../src/cli/deploy/rollback.js'
 const hostsOf = (text: string) =>
   text.split(' ').map(word => {
     const id = word.replace(/[!?]/, '')
-    const base = { id, isContained: id !== 'later', isUnfinished: false, allowedRemovals: [] }
+    const base = { id, subject: '', isContained: id !== 'later', isUnfinished: false, allowedRemovals: [] }
     return {
       base: id === '-' ? ('none' as const) : base,
       trouble: id === word ? undefined : ('failed' as const),
