@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
+import { memoize } from '../../lib/data/memoize.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
 import { isInside } from '../../lib/fs/paths.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
@@ -58,7 +59,7 @@ export class CheckoutFiles {
   }
 
   /** Returns the name of a file that is the same on both sides. */
-  nameOf(file: string): string {
-    return path.relative(this.#side.root, file).replaceAll(path.sep, '/') || path.basename(file)
-  }
+  readonly nameOf = memoize(
+    (file: string): string => path.relative(this.#side.root, file).replaceAll(path.sep, '/') || path.basename(file),
+  )
 }

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { isConfigFile, LoadCache, type ConfigLoadOptions, type Validation } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 import type { HostFiles, Tree } from '../layout/host-files.js'
 import { OtherFiles } from '../stages/other-files.js'
 import { compareHost, type HostComparison } from './compare-host.js'
@@ -51,7 +52,9 @@ export class Checkout {
     return {
       ...validation,
       diagnostics: validation.diagnostics.map(one => unpacked.restore(one)),
-      files: validation.files.map(file => unpacked.sourceOf(file)),
+      get files() {
+        return validation.files.map(file => unpacked.sourceOf(file))
+      },
     }
   }
 
@@ -112,12 +115,7 @@ const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.
 
 const isLoaded = (name: string): boolean => !name.includes('/') && isConfigFile(name)
 
-const knownTrees = new WeakMap<Tree, boolean>()
-
 /** Such files may be valid for one host, and not for another. */
-function namesHostDirectory(tree: Tree): boolean {
-  const result =
-    knownTrees.get(tree) ?? [...tree.files].some(([name, { content }]) => isLoaded(name) && content.includes('hosts/'))
-  knownTrees.set(tree, result)
-  return result
-}
+const namesHostDirectory = memoizeWeakly(({ files }: Tree): boolean =>
+  [...files].some(([name, { content }]) => isLoaded(name) && content.includes('hosts/')),
+)

@@ -8,7 +8,8 @@ import {
   type ServiceNames,
 } from '../../config/index.js'
 import { differingPaths, fileAt, ownPrefix, statesOf } from '../layout/host-files.js'
-import { declaredNames, movedTo, type DeclaredNames } from '../plan/declared-names.js'
+import { declaredNames, type DeclaredNames } from '../plan/declared-names.js'
+import type { Host } from '../plan/types.js'
 import { hostDifference, type HostDifference } from '../stages/host-difference.js'
 import type { OtherFiles } from '../stages/other-files.js'
 import type { Unpacked } from './unpacked.js'
@@ -22,6 +23,7 @@ export interface HostComparison extends Pick<Compared, 'changes' | 'settings'> {
   readonly difference: HostDifference
   readonly before: DeclaredNames
   readonly after: DeclaredNames
+  readonly sourceOf: Host['sourceOf']
   /** The paths that differ, with {@link ownPrefix}. */
   readonly changedPaths: readonly string[]
   /** The files and directories that hold declared data on either side, in the same form. */
@@ -46,8 +48,8 @@ export function compareHost(
   const changedPaths = differingPaths(statesOf(sides.before.files), statesOf(sides.after.files))
   const difference = hostDifference(target, comparison, otherFiles)
   const services = serviceNames(comparison)
-  const before = declaredNames(name, comparison.before)
-  const after = declaredNames(name, comparison.after)
+  const before = declaredNames(comparison.before)
+  const after = declaredNames(comparison.after)
   const dataPaths = [comparison.before, comparison.after]
     .flatMap(dataPathsOf)
     .map(one => one.replace(`hosts/${name}/`, ownPrefix))
@@ -69,8 +71,9 @@ export function compareHost(
     })),
     services,
     difference: { ...difference, host },
-    before: movedTo(before, name, host, origin => own.before.sourceOf(origin)),
-    after: movedTo(after, name, host, origin => own.after.sourceOf(origin)),
+    before,
+    after,
+    sourceOf: origin => own.before.sourceOf(origin),
     changedPaths,
     dataPaths,
     oldDiagnostics: oldDiagnostics.map(one =>

@@ -1,5 +1,6 @@
 // The files that one machine gets.
 import { hash } from 'node:crypto'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 import type { SourceFile } from './file-source.js'
 
 /** The files of `common` or of `hosts/NAME` on a machine. */
@@ -48,8 +49,13 @@ export function fileAt({ common, own }: HostFiles, host: string, path: string): 
   return path.startsWith(prefix) ? own.files.get(path.slice(prefix.length)) : undefined
 }
 
-export const statesOf = (files: HostFiles): FileStates =>
-  new Map(entriesOf(files, '*').map(([path, file]) => [path, stateOf(file)]))
+const statesOfTrees = memoizeWeakly((common: Tree) =>
+  memoizeWeakly(
+    (own: Tree): FileStates => new Map(entriesOf({ common, own }, '*').map(([path, file]) => [path, stateOf(file)])),
+  ),
+)
+
+export const statesOf = ({ common, own }: HostFiles): FileStates => statesOfTrees(common)(own)
 
 export const differingPaths = (a: FileStates, b: FileStates): readonly string[] => [
   ...[...a.keys()].filter(path => a.get(path) !== b.get(path)),

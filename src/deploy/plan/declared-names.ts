@@ -1,4 +1,5 @@
 // Reduces the configuration of a host to what decides about names in DNS.
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 import { isDomainName } from '../../lib/net/domain-name.js'
 import { isTemplate, type QueryData } from '../../model/queries/query.js'
 import type { ConfigVersion, Origin, ServiceDefinition } from '../../config/index.js'
@@ -7,7 +8,7 @@ type StringMap = Readonly<Record<string, string>>
 
 /** As in DNS, the case of a name does not matter, so the names of nodes, services and tags are in lower case. */
 export interface DeclaredInstance {
-  /** The host, or an external node that it declares. */
+  /** An external node that the host declares, or {@link ownNode}. */
   readonly node: string
   readonly id: string
   readonly service: string
@@ -17,7 +18,7 @@ export interface DeclaredInstance {
   /** With `enable_tag_override`, an edit does not change the tags in the catalog. */
   readonly hasTagOverride: boolean
   readonly meta: StringMap
-  /** `hosts/web-1/web.json:4` */
+  /** `common/web.json:4`, as the files were loaded. */
   readonly origin: string
 }
 
@@ -34,6 +35,9 @@ export interface DeclaredNames {
   readonly nodeMeta: ReadonlyMap<string, StringMap>
 }
 
+/** Stands for the host itself, so that hosts with the same files can share their declarations. */
+export const ownNode = ''
+
 export const lower = (name: string): string => name.toLowerCase()
 
 export const instanceKey = (node: string, id: string): string => `${lower(node)}\0${id}`
@@ -42,54 +46,23 @@ export const instanceKey = (node: string, id: string): string => `${lower(node)}
 export const namesOf = (service: string, tags: readonly string[]): readonly string[] =>
   [service, ...tags.filter(isDomainName).map(tag => `${tag}.${service}`)].map(lower)
 
-const noNames: ReadonlySet<string> = new Set()
-const knownNames = new WeakMap<DeclaredNames, ReadonlySet<string>>()
+const namesOfInstances = memoizeWeakly(
+  (instances: DeclaredNames['instances']): ReadonlySet<string> =>
+    new Set([...instances.values()].flatMap(one => namesOf(one.service, [...one.tags, ...one.checkTags]))),
+)
 
 /** Returns the names that the instances of a host may serve. */
-export function instanceNames(declared: DeclaredNames | undefined): ReadonlySet<string> {
-  if (declared === undefined) return noNames
-  const names =
-    knownNames.get(declared)
-    ?? new Set([...declared.instances.values()].flatMap(one => namesOf(one.service, [...one.tags, ...one.checkTags])))
-  knownNames.set(declared, names)
-  return names
-}
-
-/**
- * Returns the same declarations for another host with the same files.
- * @param originOf returns the position of a declaration in the files of that host
- */
-export function movedTo(
-  declared: DeclaredNames,
-  from: string,
-  to: string,
-  originOf: (origin: string) => string,
-): DeclaredNames {
-  const nodeOf = (node: string): string => (node === lower(from) ? lower(to) : node)
-  const instances = new Map<string, DeclaredInstance>()
-  for (const one of declared.instances.values())
-    instances.set(instanceKey(nodeOf(one.node), one.id), {
-      ...one,
-      node: nodeOf(one.node),
-      origin: originOf(one.origin),
-    })
-  const moved = {
-    instances,
-    queries: new Map([...declared.queries].map(([name, one]) => [name, { ...one, origin: originOf(one.origin) }])),
-    nodeMeta: new Map([...declared.nodeMeta].map(([node, meta]) => [nodeOf(node), meta])),
-  }
-  knownNames.set(moved, instanceNames(declared))
-  return moved
-}
+export const instanceNames = (declared: DeclaredNames | undefined): ReadonlySet<string> =>
+  declared === undefined ? new Set() : namesOfInstances(declared.instances)
 
 type Service = Pick<ServiceDefinition, 'id' | 'name' | 'tags' | 'tagChecks' | 'enableTagOverride'> & {
   readonly meta: StringMap | null
 }
 
-export function declaredNames(host: string, { load, files }: ConfigVersion): DeclaredNames {
+export function declaredNames({ load, files }: ConfigVersion): DeclaredNames {
   const instances = new Map<string, DeclaredInstance>()
   const queries = new Map<string, DeclaredQuery>()
-  const nodeMeta = new Map([[lower(host), load.settings?.nodeMeta ?? {}]])
+  const nodeMeta = new Map([[ownNode, load.settings?.nodeMeta ?? {}]])
   const position = ({ file, line }: Origin): string => `${files.nameOf(file)}:${line}`
   const add = (node: string, service: Service, origin: Origin): void => {
     instances.set(instanceKey(node, service.id), {
@@ -103,7 +76,7 @@ export function declaredNames(host: string, { load, files }: ConfigVersion): Dec
       origin: position(origin),
     })
   }
-  for (const { definition, origin } of load.declared.services.values()) add(host, definition, origin)
+  for (const { definition, origin } of load.declared.services.values()) add(ownNode, definition, origin)
   for (const { definition, origin } of load.declared.objects.values()) {
     if (definition.kind === 'query') {
       const { name, query } = definition

@@ -1,4 +1,5 @@
 // Compares the manifest of a host with commits.
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 import { isRsyncTemporary, type Manifest } from '../../model/manifest.js'
 import {
   differingPaths,
@@ -22,18 +23,19 @@ export class Disk {
     this.#states = new Map(
       manifest.Files.map(({ Path, Hash, Executable }) => [
         Path.startsWith(own) ? ownPrefix + Path.slice(own.length) : Path,
-        Hash === '' ? '' : this.#comparable(stateOf({ hash: Hash, isProgram: Executable })),
+        Hash === '' ? '' : stateOf({ hash: Hash, isProgram: Executable }),
       ]),
     )
   }
 
   /** Returns the paths at which the machine has something else than these files. */
-  differenceFrom(files: HostFiles): readonly string[] {
+  readonly differenceFrom = memoizeWeakly((files: HostFiles): readonly string[] => {
+    const wanted = statesOf(files)
     const isListed = (path: string): boolean =>
       !isRsyncTemporary(path) && (this.manifest.LoadsCommon || path.startsWith(ownPrefix))
-    const states = [...statesOf(files)].filter(([path]) => isListed(path))
-    return differingPaths(this.#states, new Map(states.map(([path, state]) => [path, this.#comparable(state)])))
-  }
+    const isSame = (path: string): boolean => this.#states.get(path) === this.#comparable(wanted.get(path))
+    return differingPaths(this.#states, wanted).filter(path => isListed(path) && !isSame(path))
+  })
 
   /**
    * Returns the files that differ from both commits. There are none while a copy has not ended.
@@ -62,7 +64,7 @@ export class Disk {
   }
 
   /** Windows has no executable bit. */
-  #comparable(state: string): string {
-    return this.manifest.Directory.startsWith('/') ? state : state.replace(/ x$/, '')
+  #comparable(state: string | undefined): string | undefined {
+    return this.manifest.Directory.startsWith('/') ? state : state?.replace(/ x$/, '')
   }
 }

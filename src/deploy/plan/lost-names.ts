@@ -1,11 +1,12 @@
 // Finds the names that resolve now, and would not once some hosts have received a commit.
 import { addTo, grouped } from '../../lib/data/grouped.js'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { isOutOfService } from '../../model/catalog/serve-critical.js'
 import { isTemplate, type ServiceQuery } from '../../model/queries/query.js'
 import { isGood, select } from '../../model/queries/select.js'
-import { lower, namesOf, type DeclaredQuery } from './declared-names.js'
+import { lower, namesOf, type DeclaredNames, type DeclaredQuery } from './declared-names.js'
 import { Projection, type ProjectedInstance } from './projection.js'
 import type { Host, LiveInstance, LiveServices } from './types.js'
 
@@ -35,17 +36,21 @@ export interface Rollout {
 
 /** Returns the services whose instances {@link lostNames} needs. */
 export function servicesAtRisk(hosts: readonly Host[]): ReadonlySet<string> {
-  const services = new Set<string>()
-  for (const { before, after } of hosts) {
-    for (const [key, instance] of before?.instances ?? [])
+  return new Set(hosts.flatMap(({ before, after }) => (before === undefined ? [] : changedServices(before)(after))))
+}
+
+const changedServices = memoizeWeakly((before: DeclaredNames) =>
+  memoizeWeakly((after: DeclaredNames): readonly string[] => {
+    const services = new Set<string>()
+    for (const [key, instance] of before.instances)
       if (!sameData({ ...instance, origin: '' }, { ...after.instances.get(key), origin: '' }))
         services.add(instance.service)
-    for (const [name, declared] of before?.queries ?? [])
+    for (const [name, declared] of before.queries)
       for (const { query } of [declared, after.queries.get(name) ?? declared])
         if (!isTemplate(query)) services.add(lower(query.service.service))
-  }
-  return services
-}
+    return [...services]
+  }),
+)
 
 /** Leaves out the tags of a service that is lost as a whole. */
 export function lostNames(rollout: Rollout, live: LiveServices): readonly LostName[] {
@@ -106,7 +111,7 @@ class Search {
       )
       const hosts = this.#takersOfQuery(declared, later.get(name), editors)
       const { origin } = hosts[0]?.before?.queries.get(name) ?? declared
-      return hosts.length === 0 ? [] : { name, hosts, origin }
+      return hosts.length === 0 ? [] : { name, hosts, origin: hosts[0]?.sourceOf(origin) ?? origin }
     })
   }
 

@@ -1,5 +1,5 @@
 // Predicts the instances in the catalog after some hosts have received a commit.
-import { instanceKey, lower, type DeclaredInstance } from './declared-names.js'
+import { instanceKey, lower, ownNode, type DeclaredInstance } from './declared-names.js'
 import type { Host, LiveInstance } from './types.js'
 
 export interface ProjectedInstance extends LiveInstance {
@@ -25,12 +25,14 @@ export class Projection {
   constructor(hosts: readonly Host[], services: ReadonlySet<string>) {
     for (const host of hosts)
       for (const side of ['before', 'after'] as const) {
-        for (const node of host[side]?.nodeMeta.keys() ?? []) this.#owners.set(node, host)
-        for (const [key, instance] of host[side]?.instances ?? []) {
+        for (const node of host[side]?.nodeMeta.keys() ?? []) this.#owners.set(node || lower(host.name), host)
+        for (const instance of host[side]?.instances.values() ?? []) {
           if (!services.has(instance.service)) continue
+          const node = instance.node || host.name
+          const key = instanceKey(node, instance.id)
           const declaration = this.#declarations.get(key) ?? { hosts: [] }
           if (!declaration.hosts.includes(host)) declaration.hosts.push(host)
-          declaration[side] = instance
+          declaration[side] = { ...instance, node, origin: host.sourceOf(instance.origin) }
           this.#declarations.set(key, declaration)
         }
       }
@@ -68,8 +70,9 @@ export class Projection {
 
   #nodeAfter(node: LiveInstance['node']): LiveInstance['node'] {
     const name = lower(node.name)
-    const { before, after } = this.#owners.get(name) ?? {}
-    return { ...node, meta: metaAfter(node.meta, before?.nodeMeta.get(name), after?.nodeMeta.get(name)) }
+    const { before, after, name: owner = '' } = this.#owners.get(name) ?? {}
+    const key = name === lower(owner) ? ownNode : name
+    return { ...node, meta: metaAfter(node.meta, before?.nodeMeta.get(key), after?.nodeMeta.get(key)) }
   }
 }
 

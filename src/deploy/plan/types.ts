@@ -90,6 +90,8 @@ export interface Host extends HostStatus, FileFacts {
   /** Whether `before` is unknown, or lacks what invalid files declare. */
   readonly isBeforeIncomplete: boolean
   readonly after: DeclaredNames
+  /** Returns the position in the fleet's files for an origin in `before`. */
+  readonly sourceOf: (origin: string) => string
 }
 
 /** An instance in the catalog. */

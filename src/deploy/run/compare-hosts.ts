@@ -135,5 +135,6 @@ function hostOf(
     before: base === undefined && !hasManifest ? undefined : comparison.before,
     isBeforeIncomplete: (base === undefined && strayChanges.length > 0) || comparison.oldDiagnostics.length > 0,
     after: comparison.after,
+    sourceOf: comparison.sourceOf,
   }
 }

@@ -11,7 +11,7 @@ import { decide, hostOf } from './support.js'
 function namesOf(t: Test, config: object) {
   const root = temporaryDirectory(t, { 'a.json': JSON.stringify(config) })
   const side = { root, checkout: root, paths: [root] }
-  return declaredNames('S', new ConfigVersion({ before: side, after: side }, side, {}))
+  return declaredNames(new ConfigVersion({ before: side, after: side }, side, {}))
 }
 
 const instance: LiveInstance = {
@@ -32,11 +32,11 @@ t.test('a host declares its own instances and those of its external nodes, with 
   t.strictSame(
     [...instances.values()].map(instance => ({ ...instance, origin: path.basename(instance.origin) })),
     [
-      { node: 's', id: 'Web-1', service: 'web', tags: ['blue'], checkTags: ['main'], meta: { v: '1' }, ...common },
+      { node: '', id: 'Web-1', service: 'web', tags: ['blue'], checkTags: ['main'], meta: { v: '1' }, ...common },
       { node: 'rds', id: 'db', service: 'db', tags: [], checkTags: [], meta: {}, ...common },
     ],
   )
-  t.strictSame(Object.fromEntries(nodeMeta), { s: { rack: 'a' }, rds: { rack: 'b' } })
+  t.strictSame(Object.fromEntries(nodeMeta), { '': { rack: 'a' }, 'rds': { rack: 'b' } })
 })
 
 t.test('a query is declared under its name in DNS, and a template with a star', async t => {
@@ -87,7 +87,7 @@ t.test('a query is lost if an edit of the node excludes an instance from the API
 })
 
 t.test('a host with invalid settings declares no metadata', async t => {
-  t.strictSame(Object.fromEntries(namesOf(t, { bind_addr: 'nowhere' }).nodeMeta), { s: {} })
+  t.strictSame(Object.fromEntries(namesOf(t, { bind_addr: 'nowhere' }).nodeMeta), { '': {} })
 })
 
 t.test('the services at risk are those with an edited instance, and those that a query selects', async t => {

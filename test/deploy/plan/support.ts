@@ -27,7 +27,7 @@ function namesOf(node: string, text: Declarations): DeclaredNames {
     .map(word => {
       const [id = '', ...tags] = word.split(':')
       const instance = {
-        node,
+        node: '',
         id,
         service: id.replace(/#.*/, ''),
         tags: tags.filter(tag => !tag.startsWith('?')).map(tag => tag.replace('/', '=')),
@@ -36,7 +36,7 @@ function namesOf(node: string, text: Declarations): DeclaredNames {
         meta: {},
         origin: `hosts/${node}/a.json:1`,
       }
-      return [instanceKey(node, id), instance] as const
+      return [instanceKey('', id), instance] as const
     })
   const queries = words
     .filter(word => word.includes('='))
@@ -48,7 +48,7 @@ function namesOf(node: string, text: Declarations): DeclaredNames {
       const query = { template, service: { service, tags, failover, ...criteria } }
       return [`${name}.query`, { query: query as never, origin: 'hosts/s/q.json:1' }] as const
     })
-  return { instances: new Map(instances), queries: new Map(queries), nodeMeta: new Map([[node, {}]]) }
+  return { instances: new Map(instances), queries: new Map(queries), nodeMeta: new Map([['', {}]]) }
 }
 
 export const base: Base = {
@@ -93,6 +93,7 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
     before: namesOf(name, from),
     isBeforeIncomplete: false,
     after: namesOf(name, to),
+    sourceOf: origin => origin,
     absence: undefined,
     isAlive: true,
     isServer: name.startsWith('s'),
