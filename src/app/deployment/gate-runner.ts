@@ -1,6 +1,7 @@
 import type { Agent, Persistence } from '../../agent/index.js'
 import { readRevisionFiles, type RevisionFile } from '../../config/index.js'
-import { gate, type DeploymentReport } from '../../fleet/index.js'
+import * as gate from '../../deploy/gate/index.js'
+import type { DeploymentReport } from '../../fleet/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MachineRunner } from '../../lib/async/machine-runner.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'

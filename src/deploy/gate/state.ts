@@ -1,6 +1,6 @@
 // The state, events and actions of the gate. All times are monotonic milliseconds.
 import type { Observation } from '../../model/observed-check.js'
-import type { DirectoryRevision, PendingCode } from '../deployment-report.js'
+import type { DirectoryRevision, PendingCode } from '../../fleet/index.js'
 import { noChecks, withChanges, type TrackedCheck, type TrackedChecks } from './tracked-checks.js'
 
 /** The content of each `REVISION` file by its directory; '' if it is empty or invalid. */

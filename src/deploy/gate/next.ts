@@ -1,6 +1,6 @@
 import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { sameData } from '../../lib/data/plain-data.js'
-import { areTemplatesCurrent } from '../deployment-report.js'
+import { areTemplatesCurrent } from '../../fleet/index.js'
 import { encodeCheck, hasSameRecord } from './check-records.js'
 import { arrivalsIn, isCopying, startsCopy } from './copy.js'
 import { reportOf } from './report.js'

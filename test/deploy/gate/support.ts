@@ -1,6 +1,6 @@
 import assert from 'node:assert'
-import { encodeCheck } from '../../../src/fleet/gate/check-records.js'
-import { gate } from '../../../src/fleet/index.js'
+import { encodeCheck } from '../../../src/deploy/gate/check-records.js'
+import * as gate from '../../../src/deploy/gate/index.js'
 import type { CheckStatus } from '../../../src/model/catalog/health.js'
 import type { Observation, ObservedCheck } from '../../../src/model/observed-check.js'
 import { noRuns, RunRecord } from '../../../src/model/run-record.js'

@@ -1,5 +1,5 @@
 import { sameData } from '../../lib/data/plain-data.js'
-import type { DeploymentReport, Findings } from '../deployment-report.js'
+import type { DeploymentReport, Findings } from '../../fleet/index.js'
 import { findingsOf } from './findings.js'
 import { allSteps, type GateState } from './state.js'
 

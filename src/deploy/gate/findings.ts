@@ -5,7 +5,7 @@ import {
   type Finding,
   type Findings,
   type FindingState,
-} from '../deployment-report.js'
+} from '../../fleet/index.js'
 import type { Suspicion, TrackedChecks } from './tracked-checks.js'
 
 /** What one check says about a deployment; undefined if it has nothing against it. */
