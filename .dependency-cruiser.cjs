@@ -98,8 +98,7 @@ const friends = { 'catalog': ['acl/store', 'acl/replication'], 'acl/store': ['ac
 const subfolders = {
   app: {
     'lifecycle': ['.', 'roles', 'startup'],
-    '.': ['deployment', 'roles', 'consumers', 'cluster', 'acl', 'problems', 'startup'],
-    'deployment': ['roles', 'consumers', 'acl', 'problems'],
+    '.': ['roles', 'consumers', 'cluster', 'acl', 'problems', 'startup'],
     'roles': ['cluster', 'acl', 'problems', 'startup'],
     'consumers': ['acl', 'problems'],
     'cluster': ['acl', 'problems', 'startup'],

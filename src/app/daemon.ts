@@ -34,8 +34,7 @@ import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './open-http-acl.js'
 import type { StartConfig } from './startup/read-config.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
-import { CheckObserver } from './deployment/check-observer.js'
-import { GateRunner } from './deployment/gate-runner.js'
+import { openGate } from './open-gate.js'
 import { DeclaredTemplates } from './consumers/declared-templates.js'
 import { DeclaredWatches } from './consumers/declared-watches.js'
 import { withAgentToken } from './consumers/local-api.js'
@@ -273,19 +272,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
   problems.add(() => watches.problems())
   const tokenAudit = openTokenAudit(deps, role, agent)
-  const gate = new GateRunner({
-    agent,
-    role,
-    templates,
-    tokenAudit,
-    observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
-    problems,
-    persistence,
-    clock,
-    metrics,
-    log: log.child('config'),
-  })
-  problems.deploymentReport = () => gate.report()
+  const gate = openGate(deps, { agent, role, templates, watches, tokenAudit, persistence })
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 

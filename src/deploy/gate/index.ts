@@ -1,5 +1,2 @@
-export { decodeCheck } from './check-records.js'
-export { copySearchStart, isCopying } from './copy.js'
-export { awaitsExternalChecks, next } from './next.js'
-export { reportOf } from './report.js'
-export { initialState, type GateAction, type GateEvent, type GateState, type Progress, type Readings } from './state.js'
+export { CheckObserver } from './check-observer.js'
+export { GateRunner } from './gate-runner.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { awaitsExternalChecks } from '../../../src/deploy/gate/index.js'
+import { awaitsExternalChecks } from '../../../src/deploy/gate/next.js'
 import { RunRecord } from '../../../src/model/run-record.js'
 import { EmptyArray } from '../../support/empty.js'
 import { checkOf, Gate, idle, oneRun } from './support.js'

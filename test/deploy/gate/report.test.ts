@@ -1,5 +1,5 @@
 import t from 'tap'
-import { reportOf } from '../../../src/deploy/gate/index.js'
+import { reportOf } from '../../../src/deploy/gate/report.js'
 import { checkOf, Gate, oneRun } from './support.js'
 
 const finding = { state: 'not-run', kind: 'check', id: 'c', service: 'web', node: '' }

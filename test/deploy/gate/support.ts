@@ -1,6 +1,17 @@
 import assert from 'node:assert'
 import { encodeCheck } from '../../../src/deploy/gate/check-records.js'
-import * as gate from '../../../src/deploy/gate/index.js'
+import { decodeCheck } from '../../../src/deploy/gate/check-records.js'
+import { copySearchStart } from '../../../src/deploy/gate/copy.js'
+import { next } from '../../../src/deploy/gate/next.js'
+import { reportOf } from '../../../src/deploy/gate/report.js'
+import {
+  initialState,
+  type GateAction,
+  type GateEvent,
+  type GateState,
+  type Progress,
+  type Readings,
+} from '../../../src/deploy/gate/state.js'
 import type { CheckStatus } from '../../../src/model/catalog/health.js'
 import type { Observation, ObservedCheck } from '../../../src/model/observed-check.js'
 import { noRuns, RunRecord } from '../../../src/model/run-record.js'
@@ -26,7 +37,7 @@ export function oneRun(startedAt: number, result: CheckStatus): RunRecord {
 
 export const idle = { sync: false, removal: false, declared: false, template: false }
 
-const snapshotOf = (state: gate.GateState) => structuredClone({ ...state, all: [...state.checks.all] })
+const snapshotOf = (state: GateState) => structuredClone({ ...state, all: [...state.checks.all] })
 
 /** Drives the gate of an agent with one config directory. */
 export class Gate {
@@ -36,9 +47,9 @@ export class Gate {
   templateLag: number | undefined
   readonly records = new Map<string, string>()
   readonly #running: Map<string, string>
-  readonly #actions: gate.GateAction[] = []
+  readonly #actions: GateAction[] = []
   #onDisk: ReadonlyMap<string, string>
-  state: gate.GateState
+  state: GateState
 
   constructor(running = new Map([['conf', 'r0']])) {
     this.#running = running
@@ -47,10 +58,10 @@ export class Gate {
   }
 
   get report() {
-    return gate.reportOf(this.state)
+    return reportOf(this.state)
   }
 
-  actionsOf(type: gate.GateAction['type']) {
+  actionsOf(type: GateAction['type']) {
     return this.#actions.filter(action => action.type === type)
   }
 
@@ -64,7 +75,7 @@ export class Gate {
     const { now } = this
     this.write(revision)
     const revisions = this.#onDisk
-    const after = gate.copySearchStart(this.state, revisions, now)
+    const after = copySearchStart(this.state, revisions, now)
     const firstChangeAt = after === undefined ? undefined : Math.min(...changedAt.filter(at => at > after))
     this.#dispatch({ type: 'loaded', now, revisions, firstChangeAt })
   }
@@ -77,13 +88,13 @@ export class Gate {
     this.#dispatch({ type: 'overridden', now: this.now })
   }
 
-  poll(progress: Partial<gate.Progress> = {}): void {
+  poll(progress: Partial<Progress> = {}): void {
     this.observe([], [])
     this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
   }
 
   /** Polls an agent that is starting or stopping. */
-  pollWithoutChecks(progress: Partial<gate.Progress> = {}): void {
+  pollWithoutChecks(progress: Partial<Progress> = {}): void {
     this.#dispatch({ type: 'observed', readings: this.#readings(), observation: undefined })
     this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
   }
@@ -93,22 +104,22 @@ export class Gate {
     this.load(this.#onDisk.get('conf'))
   }
 
-  #readings(): gate.Readings {
+  #readings(): Readings {
     const { now, syncLag, isLeader, templateLag } = this
     return { now, syncLag, onDisk: this.#onDisk, isLeader, templateLag }
   }
 
-  #initialState(isUpgrade: boolean): gate.GateState {
-    const checks = new Map([...this.records].map(([key, text]) => [key, gate.decodeCheck(text)]))
+  #initialState(isUpgrade: boolean): GateState {
+    const checks = new Map([...this.records].map(([key, text]) => [key, decodeCheck(text)]))
     const running = new Map(this.#running)
-    return gate.initialState({ now: this.now, running, loaded: this.#onDisk, checks, isUpgrade })
+    return initialState({ now: this.now, running, loaded: this.#onDisk, checks, isUpgrade })
   }
 
   /** Throws if the transition or the report changes the previous state, or if a write is missing or needless. */
-  #dispatch(event: gate.GateEvent): void {
+  #dispatch(event: GateEvent): void {
     const before = snapshotOf(this.state)
-    const { state, actions } = gate.next(this.state, event)
-    gate.reportOf(this.state)
+    const { state, actions } = next(this.state, event)
+    reportOf(this.state)
     assert.deepStrictEqual(snapshotOf(this.state), before)
     this.state = state
     this.#actions.push(...actions)
@@ -122,6 +133,6 @@ export class Gate {
       if (action.type === 'persist-revision') store(this.#running, action.directory, action.revision)
     }
     for (const [key, check] of state.checks.all)
-      assert.strictEqual(encodeCheck(gate.decodeCheck(this.records.get(key) ?? '')), encodeCheck(check))
+      assert.strictEqual(encodeCheck(decodeCheck(this.records.get(key) ?? '')), encodeCheck(check))
   }
 }

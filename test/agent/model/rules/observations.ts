@@ -1,5 +1,5 @@
 import type { Agent } from '../../../../src/agent/index.js'
-import { CheckObserver } from '../../../../src/app/deployment/check-observer.js'
+import { CheckObserver } from '../../../../src/deploy/gate/check-observer.js'
 import type { ObservedCheck } from '../../../../src/model/observed-check.js'
 import { violated } from './violation.js'
 

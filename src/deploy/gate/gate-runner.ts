@@ -1,49 +1,35 @@
-import type { Agent, Persistence } from '../../agent/index.js'
 import { readRevisionFiles, type RevisionFile } from '../../config/index.js'
-import * as gate from '../../deploy/gate/index.js'
 import type { DeploymentReport } from '../../fleet/index.js'
-import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Timer } from '../../lib/async/clock.js'
 import { MachineRunner } from '../../lib/async/machine-runner.js'
-import type { Logger, Metrics } from '../../lib/telemetry/index.js'
-import type { TokenAudit } from '../acl/token-audit.js'
-import type { ProblemList } from '../problems/problem-list.js'
-import type { AgentRole } from '../roles/role.js'
-import type { CheckObserver } from './check-observer.js'
+import { decodeCheck } from './check-records.js'
+import { copySearchStart, isCopying } from './copy.js'
+import type { GateDependencies } from './dependencies.js'
 import { firstChangeAfter } from './first-change.js'
+import { awaitsExternalChecks, next } from './next.js'
+import { reportOf } from './report.js'
+import { initialState, type GateAction, type GateEvent, type GateState, type Progress, type Readings } from './state.js'
 
 /** The gate is polled after this share of the time since the last load, within these bounds in ms. */
 const poll = { share: 0.1, min: 50, max: 1000 }
 /** The next poll waits at least this many times as long as the last one took. */
 const restFactor = 20
 
-export interface GateRunnerDeps {
-  readonly agent: Agent
-  readonly role: Pick<AgentRole, 'declarations' | 'externalChecks' | 'reportDeployment'>
-  readonly templates: { readonly isPending: boolean; readonly lagMs: number | undefined }
-  readonly tokenAudit?: Pick<TokenAudit, 'update' | 'isPending'> | undefined
-  readonly observer: Pick<CheckObserver, 'peek' | 'take' | 'rerun'>
-  readonly problems: Pick<ProblemList, 'ofFiles'>
-  readonly persistence: Pick<Persistence, 'revisions' | 'suspects' | 'restore'>
-  readonly clock: Clock
-  readonly log: Logger
-  readonly metrics: Metrics
-}
-
 /** Turns what happens on the agent into events of the gate, and performs its actions. */
 export class GateRunner {
-  readonly #deps: GateRunnerDeps
-  readonly #machine: MachineRunner<gate.GateState, gate.GateEvent, gate.GateAction>
+  readonly #deps: GateDependencies
+  readonly #machine: MachineRunner<GateState, GateEvent, GateAction>
   /** Monotonic. */
   #loadedAt = 0
   #shortestDelay = poll.min
   #nextPoll: { readonly timer: Timer; readonly at: number } | undefined
   #isOpen = false
 
-  constructor(deps: GateRunnerDeps) {
+  constructor(deps: GateDependencies) {
     const { agent, persistence, clock, metrics } = deps
     this.#deps = deps
-    const checks = new Map(persistence.suspects.all().map(({ path, text }) => [path, gate.decodeCheck(text)]))
-    const state = gate.initialState({
+    const checks = new Map(persistence.suspects.all().map(({ path, text }) => [path, decodeCheck(text)]))
+    const state = initialState({
       now: clock.monotonic(),
       running: new Map(persistence.revisions.all().map(({ path, text }) => [path, text])),
       loaded: byDirectory(agent.revisionFiles),
@@ -51,7 +37,7 @@ export class GateRunner {
       isUpgrade: checks.size === 0 && persistence.restore().statuses.size > 0,
     })
     this.#machine = new MachineRunner(state, {
-      next: gate.next,
+      next,
       perform: actions => {
         for (const action of actions) this.#perform(action)
       },
@@ -71,7 +57,7 @@ export class GateRunner {
       if (scope === 'revision' || scope === 'everything') this.#observe(true)
       this.#onLoad()
       const { state } = this.#machine
-      tokenAudit?.update({ isDeployment: state.deployment.phase === 'arrived' || gate.isCopying(state) })
+      tokenAudit?.update({ isDeployment: state.deployment.phase === 'arrived' || isCopying(state) })
     })
     agent.onOverride(() => {
       this.#restartPolling({ type: 'overridden', now: clock.monotonic() })
@@ -85,8 +71,8 @@ export class GateRunner {
   /** Includes what has happened since the last poll, but does not change the state. */
   report(): DeploymentReport {
     const observation = this.#deps.observer.peek(true)
-    const { state } = gate.next(this.#machine.state, { type: 'observed', readings: this.#readings(), observation })
-    return gate.reportOf(state)
+    const { state } = next(this.#machine.state, { type: 'observed', readings: this.#readings(), observation })
+    return reportOf(state)
   }
 
   /** Records the latest results for the next process. Call it before the checks stop. */
@@ -103,14 +89,14 @@ export class GateRunner {
     const { agent, clock } = this.#deps
     const now = clock.monotonic()
     const revisions = byDirectory(agent.revisionFiles)
-    const after = gate.copySearchStart(this.#machine.state, revisions, now)
+    const after = copySearchStart(this.#machine.state, revisions, now)
     // eslint-disable-next-line no-restricted-syntax -- The times of files are those of the wall clock.
     const toUnix = clock.now() - now
     const firstChangeAt = after === undefined ? undefined : firstChangeAfter(agent.configPaths, after + toUnix) - toUnix
     this.#restartPolling({ type: 'loaded', now, revisions, firstChangeAt })
   }
 
-  #restartPolling(event: gate.GateEvent): void {
+  #restartPolling(event: GateEvent): void {
     this.#machine.dispatch(event)
     this.#loadedAt = this.#deps.clock.monotonic()
     this.#schedule()
@@ -133,14 +119,14 @@ export class GateRunner {
   #poll(): void {
     const { clock } = this.#deps
     const startedAt = clock.monotonic()
-    this.#observe(gate.awaitsExternalChecks(this.#machine.state))
+    this.#observe(awaitsExternalChecks(this.#machine.state))
     if (!this.#machine.state.isSettled) this.#machine.dispatch({ type: 'polled', progress: this.#progress() })
     this.#shortestDelay = Math.max(poll.min, (clock.monotonic() - startedAt) * restFactor)
     const { state } = this.#machine
-    if (!state.isSettled || gate.awaitsExternalChecks(state)) this.#schedule()
+    if (!state.isSettled || awaitsExternalChecks(state)) this.#schedule()
   }
 
-  #progress(): gate.Progress {
+  #progress(): Progress {
     const { agent, role, templates, tokenAudit, problems } = this.#deps
     const busy = {
       sync: !agent.readiness().ready || tokenAudit?.isPending === true,
@@ -156,7 +142,7 @@ export class GateRunner {
     this.#machine.dispatch({ type: 'observed', readings: this.#readings(), observation })
   }
 
-  #readings(): gate.Readings {
+  #readings(): Readings {
     const { agent, role, templates, clock } = this.#deps
     return {
       onDisk: byDirectory(readRevisionFiles(agent.configPaths)),
@@ -167,7 +153,7 @@ export class GateRunner {
     }
   }
 
-  #perform(action: gate.GateAction): void {
+  #perform(action: GateAction): void {
     const { role, observer, persistence, log } = this.#deps
     switch (action.type) {
       case 'persist-check':

@@ -1,4 +1,3 @@
-import type { Agent } from '../../agent/index.js'
 import type { Declared } from '../../config/index.js'
 import {
   externalGroup,
@@ -6,27 +5,37 @@ import {
   watchGroup,
   type CheckListing,
   type Observation,
+  type ObservedCheck,
 } from '../../model/observed-check.js'
-import type { DeclaredTemplates } from '../consumers/declared-templates.js'
-import type { DeclaredWatches } from '../consumers/declared-watches.js'
-import type { ExternalChecks } from '../../external-nodes/index.js'
 
-export interface CheckObserverDeps {
-  readonly agent: Pick<Agent, 'checkChanges' | 'observeChecks' | 'rerunChecks' | 'declared'>
-  readonly watches: Pick<DeclaredWatches, 'observe' | 'retry'>
-  readonly templates: Pick<DeclaredTemplates, 'observe'>
-  readonly externalChecks: Pick<ExternalChecks, 'observe' | 'rerun'> | undefined
+interface CheckSource {
+  /** Undefined before the start and after the stop. */
+  observe(): readonly ObservedCheck[] | undefined
+}
+
+/** `Changes` is the agent's record of which checks may have changed. */
+interface CheckObserverDeps<Changes> {
+  readonly agent: {
+    readonly declared: Declared
+    readonly checkChanges: { readonly current: Changes; clear(): void }
+    observeChecks(changes: Changes): CheckListing | undefined
+    rerunChecks(): void
+  }
+  readonly watches: CheckSource & { retry(isSelected: (key: string) => boolean): void }
+  readonly templates: CheckSource
+  /** Undefined on a client agent. */
+  readonly externalChecks: { observe(declared: Declared): readonly ObservedCheck[]; rerun(): void } | undefined
 }
 
 /** Lists everything whose results show whether a deployment works. */
-export class CheckObserver {
-  readonly #deps: CheckObserverDeps
+export class CheckObserver<Changes = unknown> {
+  readonly #deps: CheckObserverDeps<Changes>
   /** By group, the keys of the checks that were taken and still exist. */
   readonly #keys = new Map<string, Set<string>>()
   /** The declarations whose external checks were last taken. */
   #objects: Declared['objects'] | undefined
 
-  constructor(deps: CheckObserverDeps) {
+  constructor(deps: CheckObserverDeps<Changes>) {
     this.#deps = deps
   }
 

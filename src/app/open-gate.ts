@@ -1,0 +1,36 @@
+import type { Agent, Persistence } from '../agent/index.js'
+import { CheckObserver, GateRunner } from '../deploy/gate/index.js'
+import type { TokenAudit } from './acl/token-audit.js'
+import type { DeclaredTemplates } from './consumers/declared-templates.js'
+import type { DeclaredWatches } from './consumers/declared-watches.js'
+import type { AgentRole, RoleDeps } from './roles/role.js'
+
+interface GateComponents {
+  readonly agent: Agent
+  readonly role: AgentRole
+  readonly templates: DeclaredTemplates
+  readonly watches: DeclaredWatches
+  readonly tokenAudit: TokenAudit | undefined
+  readonly persistence: Persistence
+}
+
+/** Connects the gate of deployments to the components that it observes. */
+export function openGate(
+  { problems, clock, metrics, log }: RoleDeps,
+  { agent, role, templates, watches, tokenAudit, persistence }: GateComponents,
+): GateRunner {
+  const gate = new GateRunner({
+    agent,
+    role,
+    templates,
+    tokenAudit,
+    observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
+    problems,
+    persistence,
+    clock,
+    metrics,
+    log: log.child('config'),
+  })
+  problems.deploymentReport = () => gate.report()
+  return gate
+}
