@@ -51,7 +51,7 @@ export async function agentsStatus(
   const names = new Set(members.map(({ info }) => info.name))
   const unknown = new AgentGroups()
   const problems = new AgentGroups<Omit<FleetProblem, 'Nodes' | 'Since'>>()
-  const deployment = new DeploymentComparison(facts, query, selection, authorizer)
+  const deployment = new DeploymentComparison(facts, latest, query, selection, authorizer)
   const counts = { Reporting: 0, Differing: 0 }
   for (const [index, member] of members.entries()) {
     if (index % agentsPerTurn === agentsPerTurn - 1) await nextTurn()
@@ -73,8 +73,7 @@ export async function agentsStatus(
     counts.Reporting++
     const fileProblem = visible.find(({ fields }) => fields.AffectsFiles)?.fields
     if (fileProblem !== undefined) counts.Differing++
-    if (held.report.deployment !== undefined)
-      deployment.add(name, held.report.deployment, held.age, fileProblem?.Message)
+    deployment.add(name, held, fileProblem?.Message)
   }
   addServers(deployment, facts, latest, authorizer)
   const alive = members.filter(({ state }) => state !== 'failed')

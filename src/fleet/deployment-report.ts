@@ -3,6 +3,9 @@ import type { Change } from '../model/changes.js'
 
 /** Of each list in a report. */
 export const maxDeploymentEntries = 16
+/** A standby is excused only if the same check is among this many passing ones of another host. */
+export const maxPassingDigests = 100
+const maxDigestLength = 16
 const maxTextLength = 256
 
 /** The revisions of one config directory. */
@@ -40,6 +43,11 @@ export interface Finding {
   readonly service: string
   /** The name of an external node, or ''. */
   readonly node: string
+  /**
+   * Identifies the definition of a check that has never succeeded, if its instance was not in DNS before. It must not
+   * appear in a response of the API.
+   */
+  readonly digest?: string
 }
 
 export interface Findings {
@@ -57,6 +65,8 @@ export interface DeploymentReport {
   readonly own: Findings
   /** Of the declared nodes. Only the leader reports them. */
   readonly external?: Findings | undefined
+  /** The {@link Finding.digest} of each passing check of an instance. */
+  readonly passing?: readonly string[] | undefined
   /** Milliseconds since the agent has applied its last revision, or one of the suspect checks has succeeded. */
   readonly revisionAge?: number | undefined
   /** For how many milliseconds a change of data has waited for a template. Undefined without templates. */
@@ -94,16 +104,19 @@ const readAge = (value: unknown): number | undefined => (typeof value === 'numbe
 /** A shortened name would select something else. */
 const readName = (value: unknown): string => (readText(value) === value ? value : '')
 
+const isDigest = (value: unknown): value is string => typeof value === 'string' && value.length <= maxDigestLength
+
 /** A state of a later release counts as `otherwise`. */
 const readFindingList = (value: unknown, otherwise: FindingState): readonly Finding[] =>
   readList(value)
     .map(fieldsOf)
-    .map(({ state, kind, id, service, node }) => ({
+    .map(({ state, kind, id, service, node, digest }) => ({
       state: findingStates.find(one => one === state) ?? otherwise,
       kind: findingKindOf(kind),
       id: readText(id),
       service: readName(service),
       node: readName(node),
+      ...(isDigest(digest) && { digest }),
     }))
 
 const readFindings = ({ suspects, unverified }: Fields): Findings => ({
@@ -119,6 +132,7 @@ export const readDeploymentReport = (value: unknown): DeploymentReport | undefin
         pending: readList(value.pending).map(readText),
         own: readFindings(value.own),
         external: isObject(value.external) ? readFindings(value.external) : undefined,
+        passing: Array.isArray(value.passing) ? value.passing.slice(0, maxPassingDigests).filter(isDigest) : undefined,
         revisionAge: readAge(value.revisionAge),
         templateLag: readAge(value.templateLag),
       }

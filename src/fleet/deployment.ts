@@ -2,7 +2,7 @@ import { isDeclaredNode } from '../catalog/index.js'
 import { grouped } from '../lib/data/grouped.js'
 import { sameName } from '../lib/text/same-name.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
-import { unmetTexts, type AgentGroup, type RevisionStatus } from '../model/fleet-status.js'
+import { unmetTexts, type AgentGroup, type RevisionStatus, type UnverifiedGroup } from '../model/fleet-status.js'
 import { AgentGroups } from './agent-groups.js'
 import {
   areTemplatesCurrent,
@@ -13,7 +13,9 @@ import {
   type Findings,
 } from './deployment-report.js'
 import type { FleetFacts } from './facts.js'
-import { findingText } from './finding-texts.js'
+import { findingText, mayReadFinding, type ShownState } from './finding-texts.js'
+import type { HeldReport } from './report-table.js'
+import { restartMessage } from './restart.js'
 import type { Selection, StatusQuery } from './selection.js'
 import { isHealthy } from './services.js'
 
@@ -32,15 +34,26 @@ export class DeploymentComparison {
   readonly #authorizer: AclAuthorizer
   readonly #running: (DirectoryRevision & { readonly node: string })[] = []
   readonly #unmet = new AgentGroups()
-  readonly #unverified = new AgentGroups()
+  readonly #unverified = new AgentGroups<Omit<UnverifiedGroup, 'Nodes' | 'Since'>>()
   /** The nodes whose reports say which of their failures are the deployment's. In lower case. */
   readonly #withFindings = new Set<string>()
   /** By node: how many milliseconds ago its templates had processed all data. */
   readonly #templateAges = new Map<string, number>()
   /** Of the newest revision that may have changed the data of those templates. */
   #revisionAge = Infinity
+  /** The digests of the checks that pass on a live agent. Computed on first use, since few requests need them. */
+  #passing: ReadonlySet<string> | undefined
+  readonly #latest: ReadonlyMap<string, HeldReport>
 
-  constructor(facts: FleetFacts, query: StatusQuery, selection: Selection, authorizer: AclAuthorizer) {
+  /** @param latest the report of each agent by its node ID, whether or not it is selected */
+  constructor(
+    facts: FleetFacts,
+    latest: ReadonlyMap<string, HeldReport>,
+    query: StatusQuery,
+    selection: Selection,
+    authorizer: AclAuthorizer,
+  ) {
+    this.#latest = latest
     this.#facts = facts
     this.#query = query
     this.#selection = selection
@@ -49,11 +62,11 @@ export class DeploymentComparison {
 
   /**
    * Adds the report of a selected agent.
-   * @param age of the report, in milliseconds
    * @param fileProblem the first reason why the agent does not run what its files say
    */
-  add(node: string, report: DeploymentReport, age: number, fileProblem: string | undefined): void {
-    const { revisions, pending, own, revisionAge = Infinity, templateLag } = report
+  add(node: string, { report, age }: HeldReport, fileProblem: string | undefined): void {
+    if (report.deployment === undefined) return
+    const { revisions, pending, own, revisionAge = Infinity, templateLag } = report.deployment
     const { revision, isSettled } = this.#query
     for (const one of revisions) if (one.running !== '') this.#running.push({ ...one, node })
     if (revision === undefined && !isSettled) return
@@ -63,6 +76,8 @@ export class DeploymentComparison {
       const Message = [difference, fileProblem ?? step ?? []].flat().join('; ')
       this.#unmet.add({ Code: 'revision', Message }, node)
     }
+    const restart = revision === undefined ? undefined : restartMessage(report, revision, this.#authorizer)
+    if (restart !== undefined) this.#unmet.add({ Code: 'restart', Message: restart }, node)
     if (!isSettled) return
     if (step !== undefined && difference === undefined) this.#unmet.add({ Code: 'pending', Message: step }, node)
     this.#addFindings(node, own)
@@ -122,7 +137,7 @@ export class DeploymentComparison {
     return [...this.#unmet.list(), ...templates]
   }
 
-  get unverified(): readonly AgentGroup[] {
+  get unverified(): readonly UnverifiedGroup[] {
     return this.#unverified.list()
   }
 
@@ -130,15 +145,36 @@ export class DeploymentComparison {
   #addFindings(reporter: string, { suspects, unverified }: Findings): void {
     const isSelected = ({ service, node }: Finding): boolean =>
       (service === '' || this.#selection.hasService(service)) && (node === '' || this.#selection.hasNode(node))
-    const add = (groups: AgentGroups<Pick<AgentGroup, 'Code' | 'Message'>>, Code: string, finding: Finding): void => {
-      const isNamed = finding.node !== '' && this.#authorizer.allows('node', 'read', finding.node)
-      groups.add({ Code, Message: findingText(finding, this.#authorizer) }, isNamed ? finding.node : reporter)
+    const authorizer = this.#authorizer
+    const nodeOf = ({ node }: Finding): string =>
+      node !== '' && authorizer.allows('node', 'read', node) ? node : reporter
+    const addUnverified = (finding: Finding, Code: ShownState): void => {
+      const hasService = finding.service !== '' && mayReadFinding(finding, authorizer)
+      const Message = findingText(finding, Code, authorizer)
+      this.#unverified.add({ Code, Message, ...(hasService && { Service: finding.service }) }, nodeOf(finding))
     }
     for (const finding of suspects.filter(isSelected)) {
-      if (this.#isTagServed(finding)) add(this.#unverified, finding.state, finding)
-      else add(this.#unmet, finding.kind, finding)
+      if (this.#isTagServed(finding)) addUnverified(finding, finding.state)
+      else if (this.#passesElsewhere(finding)) addUnverified(finding, 'never-passed')
+      else
+        this.#unmet.add(
+          { Code: finding.kind, Message: findingText(finding, finding.state, authorizer) },
+          nodeOf(finding),
+        )
     }
-    for (const finding of unverified.filter(isSelected)) add(this.#unverified, finding.state, finding)
+    for (const finding of unverified.filter(isSelected)) addUnverified(finding, finding.state)
+  }
+
+  /** The reporter itself has no healthy instance of that service, or its finding would have no digest. */
+  #passesElsewhere({ digest }: Finding): boolean {
+    if (digest === undefined) return false
+    this.#passing ??= new Set(
+      this.#facts.catalog.members
+        .all()
+        .filter(({ state }) => state === 'alive')
+        .flatMap(({ info }) => this.#latest.get(info.id)?.report.deployment?.passing ?? []),
+    )
+    return this.#passing.has(digest)
   }
 
   /** Another instance may have taken over the role that a lost tag denotes. */

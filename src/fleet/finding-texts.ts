@@ -2,7 +2,10 @@ import type { AclAuthorizer } from '../model/acl/access.js'
 import { unmetTexts } from '../model/fleet-status.js'
 import type { Finding, FindingState } from './deployment-report.js'
 
-const stateTexts: Readonly<Record<FindingState, string>> = {
+/** Only a server can find that a check has `never-passed` although it passes elsewhere. */
+export type ShownState = FindingState | 'never-passed'
+
+const stateTexts: Readonly<Record<ShownState, string>> = {
   'not-run': unmetTexts.notRun,
   'failed': 'failed in its latest run',
   'warning': 'passed before, and now has a warning',
@@ -11,13 +14,16 @@ const stateTexts: Readonly<Record<FindingState, string>> = {
   'maintenance': 'has not succeeded, and is in maintenance mode',
   'failed-earlier': 'was already failing',
   'unreported': 'is new, and has had no report yet',
+  'never-passed': 'has never passed here, but the same check passes on another node',
 }
 
-function subjectOf({ kind, id, service, node }: Finding, authorizer: AclAuthorizer): string {
-  const mayRead =
-    (service === '' || authorizer.allows('service', 'read', service))
-    && (node === '' || authorizer.allows('node', 'read', node))
-  if (id === '' || !mayRead) return 'a check'
+export const mayReadFinding = ({ service, node }: Finding, authorizer: AclAuthorizer): boolean =>
+  (service === '' || authorizer.allows('service', 'read', service))
+  && (node === '' || authorizer.allows('node', 'read', node))
+
+function subjectOf(finding: Finding, authorizer: AclAuthorizer): string {
+  const { kind, id, service } = finding
+  if (id === '' || !mayReadFinding(finding, authorizer)) return 'a check'
   if (kind === 'watch') return `the handler of the watch at ${id}`
   if (kind === 'template') return `a query in the template at ${id}`
   if (kind === 'tag') return `the check of the tag ${JSON.stringify(id)} of service ${JSON.stringify(service)}`
@@ -25,5 +31,5 @@ function subjectOf({ kind, id, service, node }: Finding, authorizer: AclAuthoriz
 }
 
 /** A check that the caller may not read is described without its name. */
-export const findingText = (finding: Finding, authorizer: AclAuthorizer): string =>
-  `${subjectOf(finding, authorizer)} ${stateTexts[finding.state]}`
+export const findingText = (finding: Finding, state: ShownState, authorizer: AclAuthorizer): string =>
+  `${subjectOf(finding, authorizer)} ${stateTexts[state]}`

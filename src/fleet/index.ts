@@ -10,6 +10,7 @@ export {
   areTemplatesCurrent,
   findingKindOf,
   maxDeploymentEntries,
+  maxPassingDigests,
   readRevisions,
   revisionChange,
   type DeploymentReport,

@@ -1,6 +1,7 @@
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { ProblemVisibility, ReadPermission } from '../lib/problem.js'
 import { readDeploymentReport, type DeploymentReport } from './deployment-report.js'
+import { affectsFiles } from './problem-texts.js'
 
 export const maxReportedProblems = 20
 /** Of the problems of a report, as JSON. */
@@ -28,6 +29,14 @@ export interface ProblemReport {
 const resources: readonly unknown[] = ['node', 'service', 'key', 'query', 'acl', 'secrets']
 /** Longer than any machine runs, and short enough for a valid date. */
 const maxAge = 2 ** 42
+
+/** A report lists one problem of each of these groups before the second problem of any. */
+export const turnGroupOf = ({ code, kind }: Pick<ProblemSummary, 'code' | 'kind'>): string =>
+  `${code} ${affectsFiles(code, kind)}`
+
+/** Whether the report has a problem of each group that the agent has. */
+export const hasEveryGroup = ({ problems, isTruncated }: ProblemReport): boolean =>
+  !isTruncated || new Set(problems.map(turnGroupOf)).size < problems.length
 
 /** Returns the problems that fit into a report. */
 export function boundedReport(all: readonly ProblemSummary[], isTruncated: boolean): ProblemReport {

@@ -23,6 +23,8 @@ export const wholeFleet: StatusQuery = { nodes: [], services: [], isSettled: fal
 /** The part of the datacenter that a query selects. Names are compared case-insensitively. */
 export interface Selection {
   readonly isNarrowed: boolean
+  /** Whether the query names nodes, so that a service may have further instances on other nodes. */
+  readonly namesNodes: boolean
   readonly hasNode: (name: string) => boolean
   readonly hasService: (name: string) => boolean
   /** Whether a selected node has an instance of the service. Cheaper than a look at its instances. */
@@ -67,6 +69,7 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
   const hosted = new Set([...nodes].flatMap(node => facts.catalog.services.ofNode(node).map(({ name }) => lower(name))))
   return {
     isNarrowed,
+    namesNodes: hasNodes,
     hasInstanceOf: service => !isNarrowed || hosted.has(lower(service)),
     hasNode: name => !isNarrowed || nodes.has(lower(name)),
     hasService: name => services.size === 0 || services.has(lower(name)),

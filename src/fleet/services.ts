@@ -104,7 +104,7 @@ export async function servicesStatus(
     Down: down.length,
     Degraded: degraded.length,
     Maintenance: maintenance.length,
-    Affected: [...down, ...degraded, ...maintenance].slice(0, limit).map(serviceStatus),
+    Affected: [...down, ...degraded, ...maintenance].slice(0, limit).map(service => serviceStatus(service, selection)),
   }
   return { services, critical: counts => affected.flatMap(service => criticalInstances(service, counts)) }
 }
@@ -120,12 +120,12 @@ function serviceState({ healthy, critical, warning, maintenance }: ServiceHealth
   return healthy === 0 ? 'down' : 'degraded'
 }
 
-function serviceStatus(service: ServiceHealth): ServiceStatus {
+function serviceStatus(service: ServiceHealth, { namesNodes }: Selection): ServiceStatus {
   const { name, last, total, healthy, warning, maintenance } = service
   const parts = [
     last !== undefined
       ? `${name} has no instance, because ${last.node} is gone`
-      : `${name} has ${healthy} of ${total} healthy instances`,
+      : `${name} has ${healthy} of ${total} healthy instances${namesNodes ? ' on the selected nodes' : ''}`,
     ...(warning > 0 ? [`${warning} with a warning`] : []),
     ...(maintenance > 0 ? [`${maintenance} in maintenance`] : []),
   ]

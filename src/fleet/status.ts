@@ -55,5 +55,5 @@ export async function fleetStatus(
   const canSeeServices = authorizer.allowsSome('node', 'read') && authorizer.allowsSome('service', 'read')
   const isUnknown = Agents.Unknown.length > 0 || (Agents.Reporting === 0 && !isAgentless) || !canSeeServices
   const State = isFailing ? 'failing' : isUnknown ? 'unknown' : 'ok'
-  return { State, Summary: summaryOf(parts, query.revision), ...parts }
+  return { State, Summary: summaryOf(parts, query), ...parts }
 }

@@ -2,8 +2,7 @@ import type { Clock } from '../lib/async/clock.js'
 import { grouped } from '../lib/data/grouped.js'
 import { problemSeverities, type Problem, type ReadPermission } from '../lib/problem.js'
 import { readAll } from '../model/acl/read-permissions.js'
-import { boundedReport, maxReportedProblems, type ProblemReport } from './report.js'
-import { affectsFiles } from './problem-texts.js'
+import { boundedReport, maxReportedProblems, turnGroupOf, type ProblemReport } from './report.js'
 
 const maxSubjectLength = 200
 /** Characters of the permissions for one resource in a summary, as JSON; about ten names. */
@@ -33,7 +32,7 @@ export class ProblemSummarizer {
     this.#firstSeen = new Map([...byKey.keys()].map(key => [key, this.#firstSeen.get(key) ?? monotonic]))
     const distinct = [...byKey.values()].flatMap(equal => equal.slice(0, 1))
     // The codes take turns, so that many problems of one kind do not hide another kind.
-    const ordered = [...grouped(distinct, ({ code, kind }) => `${code} ${affectsFiles(code, kind)}`).values()]
+    const ordered = [...grouped(distinct, turnGroupOf).values()]
       .flatMap(problems => problems.map((problem, turn) => ({ problem, turn })))
       .sort((a, b) => a.turn - b.turn)
     const summaries = ordered.slice(0, maxReportedProblems).map(({ problem }) => {

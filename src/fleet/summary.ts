@@ -1,17 +1,18 @@
 // The sentences that the command and the web UI both show.
 import { shortAge } from '../lib/time/short-age.js'
 import type { FleetStatus, UnhealthyServer } from '../model/fleet-status.js'
+import type { StatusQuery } from './selection.js'
 
 type StatusParts = Omit<FleetStatus, 'State' | 'Summary'>
 
 const maxVersions = 4
 
-export const summaryOf = (status: StatusParts, revision: string | undefined): FleetStatus['Summary'] => ({
+export const summaryOf = (status: StatusParts, { revision, nodes }: StatusQuery): FleetStatus['Summary'] => ({
   ...((revision ?? status.Revisions[0]) !== undefined && { Revision: revisionText(status, revision) }),
   Servers: serversText(status),
   Agents: agentsText(status),
   Files: filesText(status),
-  Services: servicesText(status),
+  Services: `${nodes.length > 0 ? 'on the selected nodes, ' : ''}${servicesText(status)}`,
   Backups: backupsText(status),
 })
 

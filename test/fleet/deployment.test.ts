@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import type { ProblemCode } from '../../src/lib/problem.js'
+import type { Problem, ProblemCode } from '../../src/lib/problem.js'
 import { memberLeft, membersFailed, publishDigest, register, setOrigin } from '../../src/catalog/index.js'
 import { firstObstacle, statusLines } from '../../src/cli/status/lines.js'
 import { waitForStatus } from '../../src/cli/status/wait.js'
@@ -135,6 +135,86 @@ t.test('a lost tag counts while no healthy instance has it', async t => {
   t.equal(await verdict(), 'failing tag')
 })
 
+t.test('a check that has never passed is unverified while the same definition passes on a live agent', async t => {
+  const { catalog, deploy, status, verdict } = await deployedFleet(t)
+  const digest = 'the-digest'
+  deploy('web-1', { revisions: [runs('new')], ...own({ digest }) })
+  deploy('db', { passing: ['another'] })
+  t.equal(await verdict(), 'failing check')
+  deploy('db', { passing: [digest] })
+  const result = await status(undefined, gate)
+  t.match(result, { State: 'ok', Unverified: [{ Code: 'never-passed', Service: 'web', Nodes: ['web-1'] }] })
+  t.notMatch(JSON.stringify(result), digest)
+  deploy('web-2', { revisions: [runs('new')], ...own({}) })
+  t.match((await status(undefined, gate)).Unmet, [{ Nodes: ['web-2'] }], 'a finding without a digest')
+  await catalog.execute(membersFailed([idOf('db')], hours(1)))
+  t.equal(await verdict({ nodes: ['web-1'] }), 'failing check')
+})
+
+t.test('an unverified entry names its service only if it has one that the caller may read', async t => {
+  const { deploy, status } = await deployedFleet(t)
+  const unverified = ['web', 'cart', 'pay', ''].flatMap(service => findings({ state: 'maintenance', service }).suspects)
+  deploy('web-1', { revisions: [runs('new')], own: { suspects: [], unverified } })
+  const caller = callerAllowed('agent:read:*', 'node:read:*', 'service:read:web', 'service:read:cart')
+  t.strictSame(
+    (await status(caller, gate)).Unverified.map(({ Service }) => Service),
+    ['web', 'cart', undefined, undefined],
+  )
+})
+
+t.test('a revision that only waits for a restart has an entry of its own', async t => {
+  const { deploy, status, verdict } = await deployedFleet(t)
+  const setting = (subject: string): Partial<Problem> => ({ code: 'restart-required', subject })
+  const settings = [setting('datacenter'), setting('ports.dns')]
+  const many = Array.from({ length: 30 }, (_, i) => setting(`key${i}`))
+  const hidden = { visibility: () => ({ requires: [{ resource: 'key', name: 'a' } as const] }) }
+  const table: readonly (readonly [string, readonly Partial<Problem>[], Partial<DeploymentReport>?])[] = [
+    ['failing revision restart', settings],
+    ['failing revision restart', [...settings, { code: 'disk-nearly-full' }]],
+    ['failing revision restart', [...settings, { code: 'template-failed', kind: 'other-datacenter' }]],
+    ['failing revision restart', many],
+    ['failing revision', []],
+    ['failing revision', [...settings, {}]],
+    ['failing revision', [...many, { code: 'config-overridden' }]],
+    ['failing revision', [setting('a'), { code: 'config-overridden', subject: 'a', kind: 'x'.repeat(5000) }]],
+    ['failing revision', settings, { pending: ['reload'] }],
+    ['failing revision', settings, { pending: ['removal'] }],
+    ['failing revision', settings, { revisions: [runs('old', 'between')] }],
+    ['failing revision', settings, { revisions: [runs('old', 'new'), runs('x', '', 'other')] }],
+  ]
+  for (const [index, [expected, problems, report]] of table.entries()) {
+    deploy('web-1', { revisions: [runs('old', 'new')], ...report }, problems)
+    t.equal(await verdict(), expected, `row ${index}`)
+  }
+  deploy('web-1', { revisions: [runs('old', 'new')] }, settings)
+  t.match((await status(undefined, { ...gate, isSettled: false })).Unmet[1], {
+    Nodes: ['web-1'],
+    Message: 'the agent needs a restart for datacenter, ports.dns',
+  })
+  t.equal(await verdict({ revision: undefined }), 'failing revision')
+  deploy('web-1', { revisions: [runs('old', 'new')] }, [...settings, hidden])
+  const { Unmet } = await status(callerAllowed('agent:read:*', 'node:read:*', 'service:read:*'), gate)
+  t.strictSame(
+    Unmet.map(({ Code }) => Code),
+    ['revision'],
+    'a problem that the caller may not read',
+  )
+})
+
+t.test('a status of some nodes states that it counts only their instances', async t => {
+  const { instance, status } = await deployedFleet(t)
+  await instance('web-1', 'web', 'critical')
+  const texts = async (query: Partial<StatusQuery>) => {
+    const { Summary, Services } = await status(undefined, query)
+    return [Summary.Services, Services.Affected[0]?.Message]
+  }
+  t.strictSame(await texts({ nodes: ['web-1'] }), [
+    'on the selected nodes, 1 is down',
+    'web has 0 of 1 healthy instances on the selected nodes',
+  ])
+  t.strictSame(await texts({ services: ['web'] }), ['1 is degraded', 'web has 1 of 2 healthy instances'])
+})
+
 t.test('a deployment to a server covers its external nodes, and the templates that read its keys', async t => {
   const { catalog, instance, deploy, verdict } = await deployedFleet(t)
   await catalog.execute(register({ node: 'rds', id: declaredNodeId('rds'), address: '10.0.0.9' }))
@@ -240,6 +320,12 @@ t.test('the report of another agent is bounded', async t => {
   t.ok(JSON.stringify(report).length < 18_000)
   t.equal(report?.own.suspects[0]?.state, 'not-run', 'a state of a later release holds the deployment back')
   t.equal(report?.own.suspects[0]?.service, '', 'the check counts for every service')
+})
+
+t.test('the digests in the report of another agent are read, and bounded', async t => {
+  const passing = ['x'.repeat(99), 1, ...Array.from({ length: 999 }, String)]
+  const report = readDeploymentReport({ own: { suspects: [{ digest: 'a' }, { digest: passing[0] }] }, passing })
+  t.strictSame([report?.passing?.length, report?.own.suspects.map(({ digest }) => digest)], [98, ['a', undefined]])
 })
 
 t.test('a report without findings counts as no report, and not as a success', async t => {
