@@ -34,6 +34,7 @@ import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './open-http-acl.js'
 import type { StartConfig } from './startup/read-config.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
+import type { GateRunner } from '../deploy/gate/index.js'
 import { openGate } from './open-gate.js'
 import { DeclaredTemplates } from './consumers/declared-templates.js'
 import { DeclaredWatches } from './consumers/declared-watches.js'
@@ -120,6 +121,8 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
 
   // What every role needs. Some of it notifies the agent, which depends on the role and so does not exist yet.
   let running: Agent | undefined = undefined
+  let gate: GateRunner | undefined = undefined
+  const beforeFailure = (): void => gate?.readDisk()
   const denials = openDenials(clock, log.child('acl'))
   const certificates = new AgentCertificates(settings, { clock, metrics, onChange: () => running?.namedFilesChanged() })
   closers.add('certificates', () => {
@@ -155,6 +158,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     secrets,
     proxies,
     checkTls: certificates.checks,
+    beforeFailure,
     machine: openMachine({
       config,
       history: options.history,
@@ -206,7 +210,8 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     tokens,
     membership,
     createRunner: runnerDeps => {
-      const runner = createCheckRunner({ ...runnerDeps, tls: certificates.checks, proxies, log: log.child('checks') })
+      const tls = certificates.checks
+      const runner = createCheckRunner({ ...runnerDeps, tls, proxies, beforeFailure, log: log.child('checks') })
       runners.push(runner)
       return runner
     },
@@ -272,7 +277,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const watches = new DeclaredWatches({ agent, source: http, clock, log: log.child('watch') })
   problems.add(() => watches.problems())
   const tokenAudit = openTokenAudit(deps, role, agent)
-  const gate = openGate(deps, { agent, role, templates, watches, tokenAudit, persistence })
+  gate = openGate(deps, { agent, role, templates, watches, tokenAudit, persistence })
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 

@@ -1,4 +1,4 @@
-import type { Agent, Persistence } from '../agent/index.js'
+import { checkDigest, observeInstances, type Agent, type Persistence } from '../agent/index.js'
 import { CheckObserver, GateRunner } from '../deploy/gate/index.js'
 import type { TokenAudit } from './acl/token-audit.js'
 import type { DeclaredTemplates } from './consumers/declared-templates.js'
@@ -25,12 +25,18 @@ export function openGate(
     templates,
     tokenAudit,
     observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
+    instances: () => observeInstances(agent),
+    digestOf: id => checkDigest(agent, id),
     problems,
     persistence,
     clock,
     metrics,
     log: log.child('config'),
   })
-  problems.deploymentReport = () => gate.report()
+  problems.deploymentReport = () => {
+    // A copy may start as soon as the report has the empty REVISION, so the gate must have recorded that file.
+    gate.readDisk()
+    return gate.report()
+  }
   return gate
 }

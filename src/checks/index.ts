@@ -1,5 +1,6 @@
 export * from './types.js'
 export { checkProxies } from './check-proxies.js'
+export { maskedOutput } from './masked-output.js'
 export { kinds } from './runners.js'
 export { createCheckRunner } from './runner.js'
 export { runOnce } from './run-once.js'

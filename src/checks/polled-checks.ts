@@ -84,7 +84,7 @@ class PolledCheck implements Queued {
 
 interface PolledChecksDeps extends Pick<
   RunnerDependencies,
-  'clock' | 'random' | 'tls' | 'proxies' | 'concurrency' | 'secrets' | 'onRun'
+  'clock' | 'random' | 'tls' | 'proxies' | 'concurrency' | 'secrets' | 'onRun' | 'beforeFailure'
 > {
   /** Whether the failure that a check has just had is no evidence about its target. */
   readonly ignoresFailure?: (checkId: string) => boolean
@@ -271,6 +271,7 @@ export class PolledChecks {
     if (result.status !== 'passing' && this.#deps.ignoresFailure?.(check.definition.id) === true) return
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
+    if (check.runs.startsTrouble(result.status)) this.#deps.beforeFailure?.()
     check.runs.add(startedAt, result.status)
     this.#deps.onRun?.(check.definition.id)
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })

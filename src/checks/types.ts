@@ -137,6 +137,8 @@ export interface RunnerDependencies {
   readonly runCheck?: (options: PolledOptions, context: RunContext) => Promise<CheckResult>
   /** Called after each run, also if it is not reported, and when a TTL expires. */
   readonly onRun?: ((checkId: string) => void) | undefined
+  /** Called before a polled check records the first of a series of failures, or of warnings. */
+  readonly beforeFailure?: (() => void) | undefined
   /** Whether a check only waits for its removal. Its script or its service's old port may be gone already. */
   readonly isLeaving?: (checkId: string) => boolean
   readonly log?: Logger

@@ -23,7 +23,10 @@ const retryMs = 1000
 /** How long a TTL report waits for its status to be written, in milliseconds. */
 const maxReportWaitMs = 5000
 
-export interface LeaderChecksDeps extends Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'proxies' | 'secrets'> {
+export interface LeaderChecksDeps extends Pick<
+  RunnerDependencies,
+  'clock' | 'random' | 'tls' | 'proxies' | 'secrets' | 'beforeFailure'
+> {
   readonly catalog: Catalog
   readonly isLeader: () => boolean
   readonly stalls: StallClock
@@ -62,7 +65,7 @@ export class LeaderChecks {
   readonly #unsubscribe: () => void
 
   constructor(deps: LeaderChecksDeps, settings: () => Settings, source: CheckSource) {
-    const { catalog, clock, random, tls, proxies, secrets, log } = deps
+    const { catalog, clock, random, tls, proxies, secrets, beforeFailure, log } = deps
     this.#deps = deps
     this.#settings = settings
     this.#source = source
@@ -78,6 +81,7 @@ export class LeaderChecks {
       tls,
       proxies,
       ...(secrets && { secrets }),
+      beforeFailure,
       log,
       concurrency,
       aliases: this.#aliases(),

@@ -11,7 +11,8 @@ const resultDelayMs = 30_000
 /** A follower sees only the catalog. It tracks the checks anyway, since it may become the leader. */
 function assumedRuns(isCritical: boolean, now: number): Runs {
   const at = now - resultDelayMs
-  return { latestAt: at, succeededAt: isCritical ? -Infinity : at, failingSince: isCritical ? at : undefined }
+  const passedAt = isCritical ? undefined : at
+  return { latestAt: at, succeededAt: passedAt, passedAt, failingSince: isCritical ? at : undefined }
 }
 
 /**

@@ -28,6 +28,15 @@ export interface ObservedCheck {
   readonly isStopped?: true
 }
 
+/** A local instance of a service. */
+export interface ObservedInstance {
+  /** As in its checks. */
+  readonly group: string
+  readonly service: string
+  /** Whether its own checks let DNS list it. Maintenance mode and the checks of the node do not count. */
+  readonly isUp: boolean
+}
+
 /** Some checks in their current state. */
 export interface CheckListing {
   readonly checks: readonly ObservedCheck[]

@@ -51,7 +51,10 @@ for (const [code, status] of [
     await write('services.json', { service: { ...web, check: slow } })
     t.strictSame(published(), { web: ['old passing'] }, 'the check that it replaces remains until then')
     t.strictSame([...agent.checks().keys()], ['new'], 'the agent lists it at once')
-    t.match(agent.observeChecks()?.checks, [{ id: 'new', runs: { latestAt: -Infinity } }])
+    t.strictSame(
+      agent.observeChecks()?.checks.map(({ id, runs }) => [id, runs.latestAt]),
+      [['new', undefined]],
+    )
     await respond(code)
     t.strictSame(published(), { web: [`new ${status}`] })
   })

@@ -99,7 +99,7 @@ export class Recovery implements RecoveryWaits {
       kind !== undefined && kind.type !== 'container' && (serviceId ?? check.serviceId) === check.serviceId
     if (!needsRun) return undefined
     const { latestAt, failingSince, warningSince } = runner.runsOf(check.id)
-    if (latestAt < since) return { check, reason: 'no-result' }
+    if (latestAt === undefined || latestAt < since) return { check, reason: 'no-result' }
     const hasFailed = failingSince !== undefined || (warningSince !== undefined && !isReady('warning'))
     return hasFailed ? { check, reason: 'latest-run' } : undefined
   }

@@ -35,6 +35,7 @@ export interface Persistence {
   readonly templateBaselines: LastGoodStore
   readonly revisions: LastGoodStore
   readonly suspects: LastGoodStore
+  readonly served: LastGoodStore
   readonly declaringFiles: LastGoodStore
   restore(): Restored
   /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
@@ -76,11 +77,18 @@ export interface Persistence {
   discard(): Promise<void>
 }
 
+const openGateJournals = (dataDir: string, clock: Clock, log: Logger) => ({
+  revisions: new Journal(join(dataDir, 'config', 'revisions'), clock, log),
+  suspects: new Journal(join(dataDir, 'config', 'suspects'), clock, log),
+  served: new Journal(join(dataDir, 'config', 'served'), clock, log),
+})
+
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
  * states, and `config/last-good` and `config/last-good-templates` for the last valid version of definition files and of
  * the sources of templates. `config/template-baselines` has what the token of each template could read,
  * `config/revisions` the revision that runs from each config directory, and `config/suspects` which checks are suspect.
+ * `config/served` has the instances that were in DNS before a deployment.
  * `config/declaring-files` lists the files in which a server has declared keys, queries and nodes.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
@@ -89,10 +97,9 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
   const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
   const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
-  const revisions = new Journal(join(dataDir, 'config', 'revisions'), clock, log)
-  const suspects = new Journal(join(dataDir, 'config', 'suspects'), clock, log)
+  const gate = openGateJournals(dataDir, clock, log)
   const declaring = new Journal(join(dataDir, 'config', 'declaring-files'), clock, log)
-  const files = [registered, statuses, texts, sources, baselines, revisions, suspects, declaring]
+  const files = [registered, statuses, texts, sources, baselines, ...Object.values(gate), declaring]
   importLegacyRegistrations(registered, dataDir, log)
   const stored = registered.entries()
   const found = {
@@ -106,8 +113,9 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     lastGood: journalStore(texts),
     templateSources: journalStore(sources),
     templateBaselines: journalStore(baselines),
-    revisions: journalStore(revisions),
-    suspects: journalStore(suspects),
+    revisions: journalStore(gate.revisions),
+    suspects: journalStore(gate.suspects),
+    served: journalStore(gate.served),
     declaringFiles: journalStore(declaring),
     restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
     setNodeName: name => (Node = name),
@@ -214,6 +222,7 @@ export function noPersistence(): Persistence {
     templateBaselines: inMemoryStore(),
     revisions: inMemoryStore(),
     suspects: inMemoryStore(),
+    served: inMemoryStore(),
     declaringFiles: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     setNodeName: () => undefined,

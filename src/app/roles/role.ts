@@ -35,6 +35,8 @@ export interface RoleDeps extends ClusterDeps {
   readonly checkTls: CheckTls
   /** For HTTP checks. */
   readonly proxies: WebProxies | undefined
+  /** Called before a check records that it has begun to fail or warn. */
+  readonly beforeFailure: () => void
   /** The config files at the start. */
   readonly load: Pick<ConfigLoad, 'declared' | 'files' | 'diagnostics' | 'settingOrigin'>
   /** While the role opens, `lastGood` still has the files of the previous run. */

@@ -26,7 +26,7 @@ export function otherLeader(catalog: Catalog, membership: ClusterMembership, sel
 }
 
 export function openExternalChecks(
-  { settings, nodeId, clock, random, checkTls: tls, proxies, secrets, log, problems, closers }: RoleDeps,
+  { settings, nodeId, clock, random, checkTls: tls, proxies, secrets, beforeFailure, log, problems, closers }: RoleDeps,
   { catalog, declarations, stalls, membership }: ServerComponents,
 ): ExternalChecks {
   const checks = new ExternalChecks(
@@ -37,6 +37,7 @@ export function openExternalChecks(
       tls,
       proxies,
       secrets,
+      beforeFailure,
       stalls,
       log: log.child('checks'),
       definitions: () => declarations.checkDefinitions,

@@ -3,6 +3,7 @@ import type { LastGoodStore, RevisionFile } from '../../config/index.js'
 import type { DirectoryRevision } from '../../fleet/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
+import type { ObservedInstance } from '../../model/observed-check.js'
 import type { CheckObserver } from './check-observer.js'
 
 interface GateAgent {
@@ -14,7 +15,7 @@ interface GateAgent {
   readonly syncLagMs: number
   readonly checkChanges: { onChange(listener: () => void): void }
   readiness(): { readonly ready: boolean }
-  onReload(listener: (report: unknown, scope: 'everything' | 'revision' | 'changes' | 'nothing') => void): void
+  onReload(listener: () => void): void
   onOverride(listener: () => void): void
 }
 
@@ -39,11 +40,11 @@ export interface GateDependencies {
   readonly observer: Pick<CheckObserver, 'peek' | 'take' | 'rerun'>
   /** `ofFiles` identifies the problems that prevent a revision from running. Undefined if they are unknown. */
   readonly problems: { ofFiles(): readonly string[] | undefined }
-  readonly persistence: {
-    readonly revisions: LastGoodStore
-    readonly suspects: LastGoodStore
-    restore(): { readonly statuses: ReadonlyMap<string, unknown> }
-  }
+  /** The agent's instances, whatever has registered them. */
+  readonly instances: () => readonly ObservedInstance[]
+  /** Identifies the definition of a check across hosts, without its secrets. Undefined for an unknown ID. */
+  readonly digestOf: (checkId: string) => string | undefined
+  readonly persistence: Readonly<Record<'revisions' | 'suspects' | 'served', LastGoodStore>>
   readonly clock: Clock
   readonly log: Pick<Logger, 'info'>
   readonly metrics: Pick<Metrics, 'gauges'>

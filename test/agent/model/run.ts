@@ -177,7 +177,7 @@ class Run {
     for (let i = 0; i < 10 && this.#agent.lastReload.removalsWait.length > 0; i++) await this.wait(1000)
     // A check that has just been added reaches the catalog with its first result.
     const isWaiting = () =>
-      this.#agent.observeChecks()?.checks.some(({ kind, runs }) => kind !== 'ttl' && runs.latestAt === -Infinity)
+      this.#agent.observeChecks()?.checks.some(({ kind, runs }) => kind !== 'ttl' && runs.latestAt === undefined)
     for (let i = 0; i < 10 && isWaiting(); i++) await this.wait(1000)
     this.#pending.push(this.#snapshot())
     this.#verify()

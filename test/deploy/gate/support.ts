@@ -1,20 +1,15 @@
 import assert from 'node:assert'
-import { encodeCheck } from '../../../src/deploy/gate/check-records.js'
-import { decodeCheck } from '../../../src/deploy/gate/check-records.js'
-import { copySearchStart } from '../../../src/deploy/gate/copy.js'
-import { next } from '../../../src/deploy/gate/next.js'
-import { reportOf } from '../../../src/deploy/gate/report.js'
-import {
-  initialState,
-  type GateAction,
-  type GateEvent,
-  type GateState,
-  type Progress,
-  type Readings,
-} from '../../../src/deploy/gate/state.js'
+import fs from 'node:fs'
+import path from 'node:path'
+import { readRevisionFiles, type LastGoodStore, type RevisionFile } from '../../../src/config/index.js'
+import type { GateDependencies } from '../../../src/deploy/gate/dependencies.js'
+import { GateRunner } from '../../../src/deploy/gate/index.js'
+import type { Step } from '../../../src/deploy/gate/progress.js'
+import type { DirectoryRevision } from '../../../src/fleet/index.js'
 import type { CheckStatus } from '../../../src/model/catalog/health.js'
-import type { Observation, ObservedCheck } from '../../../src/model/observed-check.js'
+import type { Observation, ObservedCheck, ObservedInstance } from '../../../src/model/observed-check.js'
 import { noRuns, RunRecord } from '../../../src/model/run-record.js'
+import { FakeClock } from '../../support/fake-clock.js'
 
 export const checkOf = (fields: Partial<ObservedCheck>): ObservedCheck => ({
   key: 'c',
@@ -35,104 +30,205 @@ export function oneRun(startedAt: number, result: CheckStatus): RunRecord {
   return runs
 }
 
-export const idle = { sync: false, removal: false, declared: false, template: false }
+/** Throws on a write that changes nothing. */
+class Records extends Map<string, string> {
+  writes = 0
+  readonly store: LastGoodStore = {
+    all: () => [...this].map(([key, text]) => ({ path: key, text })),
+    set: (key, text) => {
+      assert.notStrictEqual(text, this.get(key))
+      this.writes++
+      if (text === undefined) this.delete(key)
+      else this.set(key, text)
+    },
+  }
+}
 
-const snapshotOf = (state: GateState) => structuredClone({ ...state, all: [...state.checks.all] })
+/** What the agent is doing during a poll. */
+export interface Situation {
+  readonly busy?: Step
+  /** `unknown` stands for a source of problems that fails. */
+  readonly obstacle?: string
+}
 
-/** Drives the gate of an agent with one config directory. */
+/** The gate of an agent with one config directory, which runs `r0`. It polls only when the test says so. */
 export class Gate {
-  now = 0
+  readonly clock = new FakeClock()
+  readonly records = { suspects: new Records(), revisions: new Records(), served: new Records() }
+  /** Undefined while the checks do not run. */
+  checks: () => readonly ObservedCheck[] | undefined = () => []
+  instances: () => readonly ObservedInstance[] = () => []
+  situation: Situation = {}
   syncLag = 0
   isLeader = false
   templateLag: number | undefined
-  readonly records = new Map<string, string>()
-  readonly #running: Map<string, string>
-  readonly #actions: GateAction[] = []
-  #onDisk: ReadonlyMap<string, string>
-  state: GateState
+  reruns = 0
+  /** For each observation, whether it had to include the external checks. */
+  readonly observations: boolean[] = []
+  readonly announcements: (readonly DirectoryRevision[])[] = []
+  readonly #directory: string
+  #loaded: readonly RevisionFile[] = []
+  #timer: (() => void) | undefined
+  #listeners: Partial<Record<'reload' | 'override' | 'change', () => void>> = {}
+  readonly #usesTimers: boolean
+  runner: GateRunner
 
-  constructor(running = new Map([['conf', 'r0']])) {
-    this.#running = running
-    this.#onDisk = new Map(running)
-    this.state = this.#initialState(false)
+  /** @param revision null for a host that has never had one */
+  constructor(directory: string, { revision = 'r0' as string | null, usesTimers = false } = {}) {
+    this.#directory = directory
+    this.#usesTimers = usesTimers
+    this.write(revision ?? undefined)
+    if (revision !== null) this.records.revisions.set(directory, revision)
+    this.runner = this.#start()
   }
 
+  get now(): number {
+    return this.clock.monotonic()
+  }
+
+  get isPolling(): boolean {
+    return this.#timer !== undefined
+  }
+
+  /** As the agent builds it for a heartbeat. */
   get report() {
-    return reportOf(this.state)
-  }
-
-  actionsOf(type: GateAction['type']) {
-    return this.#actions.filter(action => action.type === type)
+    this.runner.readDisk()
+    return this.runner.report()
   }
 
   /** Writes `REVISION` without loading it. Undefined deletes the file. */
   write(revision: string | undefined): void {
-    this.#onDisk = new Map(revision === undefined ? [] : [['conf', revision]])
+    const file = path.join(this.#directory, 'REVISION')
+    if (revision === undefined) fs.rmSync(file, { force: true })
+    else fs.writeFileSync(file, revision)
   }
 
-  /** @param changedAt when the files changed that are not `REVISION` */
-  load(revision: string | undefined, changedAt: readonly number[] = []): void {
-    const { now } = this
+  reload(): void {
+    this.#loaded = readRevisionFiles([this.#directory])
+    this.notify('reload')
+  }
+
+  load(revision: string | undefined): void {
     this.write(revision)
-    const revisions = this.#onDisk
-    const after = copySearchStart(this.state, revisions, now)
-    const firstChangeAt = after === undefined ? undefined : Math.min(...changedAt.filter(at => at > after))
-    this.#dispatch({ type: 'loaded', now, revisions, firstChangeAt })
+    this.reload()
   }
 
-  observe(checks: readonly ObservedCheck[], removed: Observation['removed'] = 'others'): void {
-    this.#dispatch({ type: 'observed', readings: this.#readings(), observation: { checks, removed } })
+  notify(event: 'reload' | 'override' | 'change'): void {
+    this.#listeners[event]?.()
   }
 
-  override(): void {
-    this.#dispatch({ type: 'overridden', now: this.now })
+  /** Records a result as the runner of polled checks does. */
+  run(runs: RunRecord, result: CheckStatus, startedAt = this.now): void {
+    if (runs.startsTrouble(result)) this.runner.readDisk()
+    runs.add(startedAt, result)
   }
 
-  poll(progress: Partial<Progress> = {}): void {
-    this.observe([], [])
-    this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
+  /** Lets 10 ms pass, and polls. */
+  poll(situation: Situation = {}): void {
+    this.clock.stall(10)
+    this.situation = situation
+    this.notify('change')
+    const run = this.#timer
+    this.#timer = undefined
+    run?.()
   }
 
-  /** Polls an agent that is starting or stopping. */
-  pollWithoutChecks(progress: Partial<Progress> = {}): void {
-    this.#dispatch({ type: 'observed', readings: this.#readings(), observation: undefined })
-    this.#dispatch({ type: 'polled', progress: { busy: idle, obstacles: [], ...progress } })
+  /** Starts a new process. Its checks have not run yet, which the caller must arrange. */
+  restart(): void {
+    this.runner.close()
+    this.runner = this.#start()
   }
 
-  restart({ isUpgrade = false } = {}): void {
-    this.state = this.#initialState(isUpgrade)
-    this.load(this.#onDisk.get('conf'))
+  #start(): GateRunner {
+    const { checks } = this
+    this.checks = () => undefined
+    this.#loaded = readRevisionFiles([this.#directory])
+    const runner = new GateRunner(
+      dependenciesOf(this, this.#agent(), this.#usesTimers ? this.clock : this.#manualClock()),
+    )
+    runner.start()
+    this.checks = checks
+    return runner
   }
 
-  #readings(): Readings {
-    const { now, syncLag, isLeader, templateLag } = this
-    return { now, syncLag, onDisk: this.#onDisk, isLeader, templateLag }
-  }
-
-  #initialState(isUpgrade: boolean): GateState {
-    const checks = new Map([...this.records].map(([key, text]) => [key, decodeCheck(text)]))
-    const running = new Map(this.#running)
-    return initialState({ now: this.now, running, loaded: this.#onDisk, checks, isUpgrade })
-  }
-
-  /** Throws if the transition or the report changes the previous state, or if a write is missing or needless. */
-  #dispatch(event: GateEvent): void {
-    const before = snapshotOf(this.state)
-    const { state, actions } = next(this.state, event)
-    reportOf(this.state)
-    assert.deepStrictEqual(snapshotOf(this.state), before)
-    this.state = state
-    this.#actions.push(...actions)
-    const store = (map: Map<string, string>, key: string, value: string | undefined) =>
-      value === undefined ? map.delete(key) : map.set(key, value)
-    for (const action of actions) {
-      if (action.type === 'persist-check') {
-        assert.notStrictEqual(action.text, this.records.get(action.key))
-        store(this.records, action.key, action.text)
-      }
-      if (action.type === 'persist-revision') store(this.#running, action.directory, action.revision)
+  #manualClock(): GateDependencies['clock'] {
+    return {
+      now: () => this.clock.now(),
+      monotonic: () => this.now,
+      after: (_, run) => {
+        this.#timer = run
+        return { cancel: () => (this.#timer = undefined) }
+      },
     }
-    for (const [key, check] of state.checks.all)
-      assert.strictEqual(encodeCheck(decodeCheck(this.records.get(key) ?? '')), encodeCheck(check))
+  }
+
+  #agent(): GateDependencies['agent'] {
+    const current = () => ({ files: this.#loaded, busy: this.situation.busy, syncLag: this.syncLag })
+    return {
+      configPaths: [this.#directory],
+      get revisionFiles() {
+        return current().files
+      },
+      get lastReload() {
+        return { removalsWait: current().busy === 'removal' ? ['a.json'] : [] }
+      },
+      get syncLagMs() {
+        return current().syncLag
+      },
+      readiness: () => ({ ready: current().busy !== 'sync' }),
+      checkChanges: { onChange: listener => (this.#listeners.change = listener) },
+      onReload: listener => (this.#listeners.reload = listener),
+      onOverride: listener => (this.#listeners.override = listener),
+    }
+  }
+}
+
+function dependenciesOf(
+  gate: Gate,
+  agent: GateDependencies['agent'],
+  clock: GateDependencies['clock'],
+): GateDependencies {
+  const { suspects, revisions, served } = gate.records
+  const peek = (): Observation | undefined => {
+    const checks = gate.checks()
+    return checks && { checks, removed: 'others' }
+  }
+  return {
+    agent,
+    role: {
+      get declarations() {
+        return { isApplied: gate.situation.busy !== 'declared' }
+      },
+      get externalChecks() {
+        return { isLeader: gate.isLeader }
+      },
+      reportDeployment: started => gate.announcements.push(started),
+    },
+    templates: {
+      get isPending() {
+        return gate.situation.busy === 'template'
+      },
+      get lagMs() {
+        return gate.templateLag
+      },
+    },
+    tokenAudit: undefined,
+    observer: {
+      peek,
+      take: includesExternal => {
+        gate.observations.push(includesExternal)
+        return peek()
+      },
+      rerun: () => gate.reruns++,
+    },
+    problems: {
+      ofFiles: () => (gate.situation.obstacle === 'unknown' ? undefined : [gate.situation.obstacle ?? []].flat()),
+    },
+    instances: () => gate.instances(),
+    digestOf: id => `#${id}`,
+    persistence: { suspects: suspects.store, revisions: revisions.store, served: served.store },
+    clock,
+    log: { info: () => undefined },
+    metrics: { gauges: () => undefined },
   }
 }

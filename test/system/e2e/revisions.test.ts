@@ -65,6 +65,7 @@ t.test('when the wait ends, the keys, templates and removals of the revision are
   await untilFailing(agent, 'ddd', /runs 9be0\w+; \S+bad.json:\d is invalid/)
   deploy(agent, 'eee', { 'bad.json': { datacenter: 'dc2' } })
   await untilFailing(agent, 'eee', /runs 9be0\w+; the new value of datacenter requires a restart/)
+  await untilFailing(agent, 'eee', /Unmet +n1: the agent needs a restart for datacenter/)
 })
 
 t.test('an edited check must succeed, and without automatic reloads the revision waits', async t => {
@@ -158,9 +159,6 @@ t.test('a revision is not blamed for a dead service that returns, but for a fail
   }
   t.match(await status(agent, 'aaa'), { code: 0 })
   await stop('dead')
-  // The gate polls the checks and reads coarse file times, so it may blame a failure that is only a moment older.
-  const failedAt = performance.now()
-  await until('the failure is a second old', () => performance.now() - failedAt > 1000)
   await agent.api('/v1/agent/service/deregister/dead', { method: 'PUT' })
   deploy(agent, 'bbb')
   await untilFailing(agent, 'bbb', /service "dead" is overridden/)
@@ -174,6 +172,42 @@ t.test('a revision is not blamed for a dead service that returns, but for a fail
   deploy(agent, 'ccc', { 'main.json': main })
   agent = await agent.restart()
   await until('the gate blames web', async () => (await gate('ccc')).out.includes('"service:web" failed in its latest'))
+})
+
+t.test('a first deployment is blamed from its empty REVISION on, although the agent has not loaded it', async t => {
+  const names = ['earlier', 'broken', 'tag', 'external']
+  const directory = temporaryDirectory(t, Object.fromEntries(names.map(name => [name, ''])))
+  const check = (name: string) => ({ args: ['ls', path.join(directory, name)], interval: '1s' })
+  for (const victim of names.slice(1)) {
+    const main = {
+      enable_local_script_checks: true,
+      auto_reload_config: false,
+      services: [
+        { name: 'earlier', check: check('earlier') },
+        { name: 'broken', check: check('broken'), tags_from_checks: { tag: check('tag') } },
+      ],
+      nodes: [{ name: 'rds', address: '127.0.0.1', service: { name: 'external', check: check('external') } }],
+    }
+    for (const name of names) fs.writeFileSync(path.join(directory, name), '')
+    const agent = await startAgent(t, { conf: { 'main.json': main } })
+    const stop = async (name: string) => {
+      fs.rmSync(path.join(directory, name))
+      const route = name === 'tag' ? 'broken?tag=tag' : `${name}?passing`
+      await until(
+        `${name} fails`,
+        async () => (await (await agent.api(`/v1/health/service/${route}`)).text()).trim() === '[]',
+      )
+    }
+    t.match(await commandLine(['status', '-wait=2m'], { port: agent.http }), { code: 0 })
+    await stop('earlier')
+    deploy(agent, '')
+    await stop(victim)
+    deploy(agent, 'aaa')
+    await agent.api('/v1/agent/reload', { method: 'PUT' })
+    const finding = victim === 'tag' ? 'has stopped passing' : `"service:${victim}" failed in its latest`
+    await untilFailing(agent, 'aaa', new RegExp(`${finding}.*"service:earlier" was already failing`, 's'))
+    await agent.stop()
+  }
 })
 
 t.test('a server that ignores the parameters does not pass a deployment', async t => {
