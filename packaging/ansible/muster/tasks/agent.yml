@@ -5,6 +5,25 @@
     policy_rc_d: "{{ 101 if muster_state.stdout == 'stopped' else omit }}"
   when: muster_state.stdout == 'stopped' or muster_package_preview is changed
 
+- name: Find out whether the revision will change
+  ansible.builtin.copy:
+    content: "{{ muster_revision }}\n"
+    dest: /etc/muster/REVISION
+  register: muster_revision_preview
+  check_mode: true
+  diff: false
+  when: muster_revision not in ['', none]
+
+# The agent blames the new revision for each check that begins to fail from here on.
+- name: Empty the revision
+  ansible.builtin.copy:
+    content: ''
+    dest: /etc/muster/REVISION
+    owner: root
+    group: muster
+    mode: '0640'
+  when: muster_revision_preview is changed
+
 - name: Read the names of the files that the role has written
   ansible.builtin.shell: '[ ! -e {{ muster_state_dir }}/files ] || cat {{ muster_state_dir }}/files'
   register: muster_written_before

@@ -52,6 +52,7 @@ async function mirror({ fleet, after }: Context, host: string): Promise<void> {
   const state = stateOf(after, host)
   await machine.sh(`rm -rf tree; mkdir tree; echo {} > tree/empty.json5; echo ${state.revision} > tree/REVISION`)
   for (const file of filesOf(state)) await machine.write(`tree/${file}`, serviceFile(fleet, state, file))
+  await machine.sh(': > deploy/REVISION')
   await machine.sh(`${rsync} --delay-updates --delete-delay --exclude=/REVISION tree/ deploy/`)
   await machine.sh(`${rsync} tree/REVISION deploy/`)
 }
