@@ -176,9 +176,11 @@ t.test('a revision is not blamed for a dead service that returns, but for a fail
 
 t.test('a first deployment is blamed from its empty REVISION on, although the agent has not loaded it', async t => {
   const names = ['earlier', 'broken', 'tag', 'external']
-  const directory = temporaryDirectory(t, Object.fromEntries(names.map(name => [name, ''])))
-  const check = (name: string) => ({ args: ['ls', path.join(directory, name)], interval: '1s' })
+  // The failing run itself creates the empty file, through a link, so that no poll of the gate sees the file first.
+  const script = 'test -e "$0" || { : >> "$0.link"; exit 2; }'
   for (const victim of names.slice(1)) {
+    const directory = temporaryDirectory(t, Object.fromEntries(names.map(name => [name, ''])))
+    const check = (name: string) => ({ args: ['sh', '-c', script, path.join(directory, name)], interval: '1s' })
     const main = {
       enable_local_script_checks: true,
       auto_reload_config: false,
@@ -188,7 +190,6 @@ t.test('a first deployment is blamed from its empty REVISION on, although the ag
       ],
       nodes: [{ name: 'rds', address: '127.0.0.1', service: { name: 'external', check: check('external') } }],
     }
-    for (const name of names) fs.writeFileSync(path.join(directory, name), '')
     const agent = await startAgent(t, { conf: { 'main.json': main } })
     const stop = async (name: string) => {
       fs.rmSync(path.join(directory, name))
@@ -200,7 +201,7 @@ t.test('a first deployment is blamed from its empty REVISION on, although the ag
     }
     t.match(await commandLine(['status', '-wait=2m'], { port: agent.http }), { code: 0 })
     await stop('earlier')
-    deploy(agent, '')
+    fs.symlinkSync(path.join(agent.conf, 'REVISION'), path.join(directory, `${victim}.link`))
     await stop(victim)
     deploy(agent, 'aaa')
     await agent.api('/v1/agent/reload', { method: 'PUT' })
