@@ -30,10 +30,10 @@ export function checkDigest(
   const service = definition && agent.services().get(definition.serviceId)?.definition
   if (definition === undefined || service === undefined) return undefined
   const { kind, followsService = false, written, name } = definition
-  const masked = maskedKinds.getOrInsertComputed(definition, () => {
-    const options = followsService ? { ...kind, address: '', url: written.HTTP } : kind
-    return maskedOutput(definition, JSON.stringify(options), agent.expansion.secrets)
-  })
+  const options = followsService ? { ...kind, address: '', url: written.HTTP } : kind
+  const masked =
+    maskedKinds.get(definition) ?? maskedOutput(definition, JSON.stringify(options), agent.expansion.secrets)
+  maskedKinds.set(definition, masked)
   // TTL checks have no target, so their names tell them apart.
   const parts = [service.name.toLowerCase(), masked, followsService ? service.port : 0, kind.type === 'ttl' ? name : '']
   return hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 10)

@@ -76,14 +76,15 @@ function mayBeStandby(check: ObservedCheck, blame: Blame, served: Served | undef
 }
 
 function passing({ checks, digestOf }: FindingInputs): readonly string[] {
-  const digests = checks.all
-    .values()
-    .filter(({ blame }) => blame.kind === 'passing' || (blame.kind === 'retesting' && blame.before === 'passing'))
-    .map(({ check }) =>
-      check !== undefined && isOfInstance(check) && !check.isCritical ? digestOf(check.id) : undefined,
-    )
-    .filter(digest => digest !== undefined)
-  return [...new Set(digests.take(maxPassingDigests))]
+  const digests = new Set<string>()
+  for (const { blame, check } of checks.all.values()) {
+    if (digests.size === maxPassingDigests) break
+    const passes = blame.kind === 'passing' || (blame.kind === 'retesting' && blame.before === 'passing')
+    const digest =
+      passes && check !== undefined && isOfInstance(check) && !check.isCritical ? digestOf(check.id) : undefined
+    if (digest !== undefined) digests.add(digest)
+  }
+  return [...digests]
 }
 
 /** Summarizes the states of either the agent's own checks or those of the declared nodes. */

@@ -52,7 +52,7 @@ export class GateRunner {
     const running = recordsOf(persistence.revisions)
     const records = new Map(persistence.suspects.all().map(({ path, text }) => [path, decodeCheck(text)]))
     // The previous process may have stopped before its suspects had run.
-    const isRerunDue = agent.revisionFiles.length > 0 && records.values().some(({ blame }) => isSuspect(blame))
+    const isRerunDue = agent.revisionFiles.length > 0 && [...records.values()].some(({ blame }) => isSuspect(blame))
     this.#state = {
       progress: initialProgress(isRerunDue ? 'restarted' : 'waiting', running, clock.monotonic()),
       checks: withChanges(noChecks, records),
@@ -170,7 +170,7 @@ export class GateRunner {
   #awaitsExternalChecks(): boolean {
     const { progress, checks } = this.#state
     if (progress.stage !== 'waiting' && progress.stage !== 'settled') return true
-    return checks.flagged.values().some(({ check, blame }) => isSuspect(blame) && check?.node !== undefined)
+    return [...checks.flagged.values()].some(({ check, blame }) => isSuspect(blame) && check?.node !== undefined)
   }
 
   /** Records the latest results. Returns false if the checks do not run. */

@@ -31,4 +31,4 @@ export function nextServed(
 
 /** An instance remains the same if a commit changes either its ID or its name. */
 export const wasServed = (served: Served, { group, service }: ObservedCheck): boolean =>
-  served.has(group) || served.values().some(name => name === service.toLowerCase())
+  served.has(group) || [...served.values()].includes(service.toLowerCase())
