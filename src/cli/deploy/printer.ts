@@ -1,5 +1,5 @@
 // Prints what a deployment does, as it happens.
-import { report, type Diagnostic } from '../../config/index.js'
+import { decodeFile, report, type Diagnostic } from '../../config/index.js'
 import type {
   DeploymentRecord,
   Failure,
@@ -64,7 +64,10 @@ export class Printer implements Reporter {
 
   diagnostics(diagnostics: readonly Diagnostic[], contents: ReadonlyMap<string, Buffer>): void {
     const files = [...new Set([...contents.keys(), ...diagnostics.flatMap(({ at }) => at?.file ?? [])])]
-    const sourceOf = (file: string): string | undefined => contents.get(file)?.toString()
+    const sourceOf = (file: string): string | undefined => {
+      const decoded = decodeFile(file, contents.get(file) ?? Buffer.alloc(0))
+      return decoded.ok && decoded.text !== '' ? decoded.text : undefined
+    }
     this.#io.err(report('text', { diagnostics, files, sourceOf, highlight: severityPainter(this.#io.errColor) }))
   }
 

@@ -7,7 +7,7 @@ import type { ReportInput } from './types.js'
 
 export { diagnosticFields } from './json.js'
 export { diagnosticLine, diagnosticText, summary } from './line.js'
-export type { Highlight, ReportInput } from './types.js'
+export type { ReportInput } from './types.js'
 
 export const reporters = {
   text: textReport,

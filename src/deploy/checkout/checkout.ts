@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
-import { isConfigFile, LoadCache, type ConfigLoadOptions, type Validation } from '../../config/index.js'
+import { decodeFile, isConfigFile, LoadCache, type ConfigLoadOptions, type Validation } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { memoizeWeakly } from '../../lib/data/memoize.js'
 import type { HostFiles, Tree } from '../layout/host-files.js'
@@ -94,11 +94,11 @@ export class Checkout {
   async #write(directory: string, { files }: Tree, { target, localTarget }: Location): Promise<void> {
     if (this.#written.has(directory)) return
     this.#written.add(directory)
-    const bytesOf = (text: string): string => Buffer.from(`${text}/`).toString('latin1')
     const localized = [...files].map(([name, file]) => {
-      if (!isLoaded(name)) return [name, file] as const
-      const text = file.content.toString('latin1').replaceAll(bytesOf(target), () => bytesOf(localTarget))
-      return [name, { ...file, content: Buffer.from(text, 'latin1') }] as const
+      const decoded = isLoaded(name) ? decodeFile(name, file.content) : undefined
+      if (decoded?.ok !== true) return [name, file] as const
+      const text = decoded.text.replaceAll(`${target}/`, () => `${localTarget}/`)
+      return [name, { ...file, content: Buffer.from(text) }] as const
     })
     await writeFiles(directory, localized, this.#deps.signal)
   }

@@ -5,9 +5,7 @@ import type { SourceFile } from '../layout/file-source.js'
 
 const filesPerTurn = 200
 
-/**
- * Creates a directory with these files. All can read them, whatever the umask is, since a copy may preserve their modes.
- */
+/** Creates a directory with these files. Their modes ignore the umask, since a copy may preserve them. */
 export async function writeFiles(
   root: string,
   files: Iterable<readonly [path: string, file: Pick<SourceFile, 'content' | 'isProgram'>]>,

@@ -8,10 +8,10 @@ import { shortCommit } from '../../model/revision.js'
 import { UnusableFiles } from '../layout/file-source.js'
 import type { HostFiles } from '../layout/host-files.js'
 import { Layout } from '../layout/layout.js'
-import { Git, type Place } from './git.js'
+import { Git, type GitContext } from './git.js'
 import { Trees } from './trees.js'
 
-export interface CommitRequest extends Place {
+export interface CommitRequest extends GitContext {
   /** As the user has written it. */
   readonly name: string
   /** The value of `-dir`. */
@@ -105,9 +105,9 @@ async function nearestFleet(trees: Trees, commit: string, prefix: string, cwd: s
 const isAgentDirectory = (directory: string): boolean => /(?:^|\/)(?:common|(?:hosts|roles)\/[^/]+)$/.test(directory)
 
 /** The nearest first, starting with the directory itself. */
-function ancestorsOf(directory: string, { dirname }: Pick<typeof path, 'dirname'> = path): readonly string[] {
-  const parent = dirname(directory)
-  return parent === directory ? [directory] : [directory, ...ancestorsOf(parent, { dirname })]
+function ancestorsOf(directory: string, paths: typeof path = path): readonly string[] {
+  const parent = paths.dirname(directory)
+  return parent === directory ? [directory] : [directory, ...ancestorsOf(parent, paths)]
 }
 
 /** A fleet that has moved into a subdirectory is further up in its earlier commits. */

@@ -20,30 +20,30 @@ export interface GitResult {
 }
 
 /** Where git runs. */
-export interface Place {
+export interface GitContext {
   readonly cwd: string
   readonly env: NodeJS.ProcessEnv
 }
 
 export class Git {
-  readonly #io: Place
+  readonly #io: GitContext
   readonly #signal: AbortSignal
   #reader: ObjectReader | undefined
 
-  constructor(io: Place, signal: AbortSignal) {
+  constructor(io: GitContext, signal: AbortSignal) {
     this.#io = io
     this.#signal = signal
   }
 
   /** Resolves with the output. @throws MusterError DEPLOY_GIT, with git's own reason */
-  async run(args: readonly string[], input = '', variables: Place['env'] = {}): Promise<string> {
+  async run(args: readonly string[], input = '', variables: GitContext['env'] = {}): Promise<string> {
     const { code, out, err } = await this.attempt(args, input, variables)
     if (code === 0) return out
     throw new MusterError('DEPLOY_GIT', `git ${args[0]} failed: ${err}`)
   }
 
   /** Like {@link run}, and resolves whatever the exit code is. */
-  async attempt(args: readonly string[], input = '', variables: Place['env'] = {}): Promise<GitResult> {
+  async attempt(args: readonly string[], input = '', variables: GitContext['env'] = {}): Promise<GitResult> {
     this.#signal.throwIfAborted()
     const child = this.#start(args, variables)
     const stop = (): void => {
@@ -78,7 +78,7 @@ export class Git {
     this.#reader = undefined
   }
 
-  #start(args: readonly string[], variables: Place['env'] = {}): ChildProcess {
+  #start(args: readonly string[], variables: GitContext['env'] = {}): ChildProcess {
     const { cwd, env } = this.#io
     const child = spawn('git', args, {
       cwd,

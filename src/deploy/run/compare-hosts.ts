@@ -100,15 +100,7 @@ function hostOf(
   const isUnknown = !hasManifest && (base === undefined || status.isUnapplied)
   const isCopying = hasManifest && disk.manifest.Revision === ''
   const strayChanges = isUnknown ? ['unknown files'] : stray.map(path => `stray file ${path}`)
-  const isData = (path: string): boolean =>
-    comparison.dataPaths.some(one => path === one || path.startsWith(`${one}/`))
-    // Nothing is known about a config file that was added on the machine.
-    || drift.some(
-      one =>
-        one.kind === 'added'
-        && /^(?:common|hosts\/[^/]+)\/[^/]+$/.test(one.path)
-        && isConfigFile(one.path.slice(one.path.lastIndexOf('/') + 1)),
-    )
+  const isData = (path: string): boolean => comparison.dataPaths.some(one => path === one || path.startsWith(`${one}/`))
   const { risks } = changes
   const others = services.map(name => serviceName({ name })).filter(service => !risks.specific.has(service))
   return {
@@ -124,7 +116,7 @@ function hostOf(
     changes: {
       ...changes,
       edits: [...changes.edits, ...strayChanges],
-      changesData: changes.changesData || (status.isServer && stray.some(isData)),
+      changesData: changes.changesData || (status.isServer && (stray.some(isData) || drift.some(isAddedConfig))),
       risks: {
         ...risks,
         services: new Set([...risks.services, ...others]),
@@ -138,3 +130,7 @@ function hostOf(
     sourceOf: comparison.sourceOf,
   }
 }
+
+/** Nothing is known about a config file that was added on the machine, so it may declare data. */
+const isAddedConfig = ({ kind, path }: DriftedFile): boolean =>
+  kind === 'added' && isConfigFile(/^(?:common|hosts\/[^/]+)\/([^/]+)$/.exec(path)?.[1] ?? '')

@@ -75,9 +75,9 @@ function presentFiles({ host, disk, named }: ComparedHost): HostFiles {
   const old = named ?? noFiles
   const differing = new Set(disk.differenceFrom(old))
   const treeAt = (prefix: string, directory: keyof HostFiles) => {
-    const kept = [...old[directory].files].filter(([name]) => !differing.has(prefix + name))
+    const unchanged = [...old[directory].files].filter(([name]) => !differing.has(prefix + name))
     const replaced = [...host.files[directory].files].filter(([name]) => differing.has(prefix + name))
-    return treeOf([...kept, ...replaced])
+    return treeOf([...unchanged, ...replaced])
   }
   return { common: treeAt('common/', 'common'), own: treeAt(ownPrefix, 'own') }
 }

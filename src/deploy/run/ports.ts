@@ -6,7 +6,7 @@ import type { Manifest } from '../../model/manifest.js'
 import type { CheckoutDeps } from '../checkout/checkout.js'
 import type { HostComparison } from '../checkout/compare-host.js'
 import type { Access, Failure } from '../copy/index.js'
-import type { Place } from '../git/git.js'
+import type { GitContext } from '../git/git.js'
 import type { Member, Portion } from '../plan/host-status.js'
 import type { Loss } from '../plan/losses.js'
 import type { Objection } from '../plan/objections.js'
@@ -14,7 +14,7 @@ import type { HostPatterns } from '../plan/selection.js'
 import type { Host, LiveServices, NoManifest } from '../plan/types.js'
 import type { Stages } from '../stages/batches.js'
 
-export interface DeployRequest extends Place, HostPatterns {
+export interface DeployRequest extends GitContext, HostPatterns {
   /** Undefined for `HEAD`. */
   readonly commit: string | undefined
   /** Of the fleet; undefined for the nearest one. */

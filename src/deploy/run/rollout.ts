@@ -12,7 +12,7 @@ import type { LiveServices, Passed } from '../plan/types.js'
 import type { Stages } from '../stages/batches.js'
 import { compareHosts, type ComparedHost } from './compare-hosts.js'
 import type { Cluster, DeployDeps, Lock } from './ports.js'
-import type { DeploymentRecord, Outcome } from './record.js'
+import { isTouched, type DeploymentRecord, type Outcome } from './record.js'
 import { copyStage, verifyStage, type StageDeps } from './stage.js'
 import { surveyFleet, type Survey } from './survey.js'
 
@@ -44,8 +44,9 @@ export class Rollout {
     }
     const survey = await surveyFleet(cluster, { commit, access, patterns: request, report })
     const { hosts, skipped, leftAlone } = survey.selection
-    record.states.clear()
-    for (const host of hosts) record.states.set(host, skipped.includes(host) ? 'skipped' : 'pending')
+    // A repair may have copied to some hosts already.
+    for (const host of hosts.filter(one => !isTouched(record.states.get(one))))
+      record.states.set(host, skipped.includes(host) ? 'skipped' : 'pending')
     for (const { name } of leftAlone) record.states.set(name, 'no-directory')
     if (access.copy === undefined) assertSshNames(record.hostsIn('pending'))
     await deps.validate(survey)
@@ -178,7 +179,7 @@ function leftAloneLines({ selection: { leftAlone } }: Survey, { commit, access }
       : `their agents do not load ${access.target}`
   const groups = [
     [reasonForAlive, leftAlone.filter(({ isAlive }) => isAlive)],
-    ['their agents have failed', leftAlone.filter(({ isAlive }) => !isAlive)],
+    ['their agents are not running', leftAlone.filter(({ isAlive }) => !isAlive)],
   ] as const
   return groups
     .filter(([, agents]) => agents.length > 0)

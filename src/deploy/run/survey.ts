@@ -77,7 +77,8 @@ async function readMachines(cluster: Cluster, deps: SurveyDeps): Promise<readonl
   for (const member of await cluster.members())
     if (isAlive(member) || !members.has(member.Name.toLowerCase())) members.set(member.Name.toLowerCase(), member)
   const withDirectory = new Set(directories.map(name => name.toLowerCase()))
-  const others = [...members].filter(([name, one]) => !withDirectory.has(name) && (isAlive(one) || hasFailed(one)))
+  const isListed = (member: Member): boolean => file !== undefined || isAlive(member) || hasFailed(member)
+  const others = [...members].filter(([name, member]) => !withDirectory.has(name) && isListed(member))
   const names = [...directories, ...others.map(([, { Name }]) => Name)]
   const awaited = (file === undefined ? directories : names).filter(name => !isSkipped(name, patterns))
   const statuses = (await cluster.statuses(names, awaited)).flatMap(portion =>

@@ -1,4 +1,4 @@
-// The invariant of the stages: while a change is unproven for a service, a stage holds at most one host of that service.
+// While a change is unproven for a service, a stage holds at most one host of that service.
 import { compareText } from '../../lib/text/text-order.js'
 import type { HostChanges, Risks, Stages } from './batches.js'
 

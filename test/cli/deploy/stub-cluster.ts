@@ -96,9 +96,9 @@ export async function start(t: Test, files: Files = threeHosts, options: StubOpt
   const runs = (revision: string, hosts: Iterable<string> = 'abc') => {
     for (const host of hosts) revisions.set(host, revision)
   }
-  const deploy = (args: readonly string[], place = {}) => workspace.deploy(port, args, place)
-  const stages = async (args: readonly string[] = [], place = {}) => {
-    const { out, err } = await deploy(['-dry-run', '-format=json', ...args], place)
+  const deploy = (args: readonly string[], context = {}) => workspace.deploy(port, args, context)
+  const stages = async (args: readonly string[] = [], context = {}) => {
+    const { out, err } = await deploy(['-dry-run', '-format=json', ...args], context)
     const { Stages, Outcome } = JSON.parse(out) as { Stages: string[][]; Outcome: string }
     return Outcome === 'planned' ? Stages.map(stage => stage.join('')).join(' ') : `${Outcome}: ${err}`
   }
