@@ -56,6 +56,7 @@ const sources: Readonly<Record<string, string>> = {
   'Config directories whose revision an agent reports': 'fleet/deployment-report maxDeploymentEntries',
   'Services whose suspect checks an agent reports, and likewise for unverified checks':
     'fleet/deployment-report maxDeploymentEntries',
+  'Passing checks of an agent that can excuse a standby': 'fleet/deployment-report maxPassingDigests',
   'New revisions that wait for the change log during an outage': 'cluster/client/heartbeats maxNewRevisions',
   'Files and directories in the manifest of an agent': 'model/manifest maxManifestEntries',
   'Total size of the files in a manifest': 'model/manifest maxManifestBytes',

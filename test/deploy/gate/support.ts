@@ -51,6 +51,13 @@ export interface Situation {
   readonly obstacle?: string
 }
 
+interface GateOptions {
+  /** Null for a host that has never had one. */
+  readonly revision?: string | null
+  /** Whether the clock runs the polls. */
+  readonly usesTimers?: boolean
+}
+
 /** The gate of an agent with one config directory, which runs `r0`. It polls only when the test says so. */
 export class Gate {
   readonly clock = new FakeClock()
@@ -73,8 +80,7 @@ export class Gate {
   readonly #usesTimers: boolean
   runner: GateRunner
 
-  /** @param revision null for a host that has never had one */
-  constructor(directory: string, { revision = 'r0' as string | null, usesTimers = false } = {}) {
+  constructor(directory: string, { revision = 'r0', usesTimers = false }: GateOptions = {}) {
     this.#directory = directory
     this.#usesTimers = usesTimers
     this.write(revision ?? undefined)
