@@ -140,12 +140,12 @@ export class ApiCluster implements Cluster {
   /**
    * A busy agent could otherwise miss that a copy has started. An error ends the wait, since the gate reports it.
    */
-  async untilCopyIsReported(host: string): Promise<void> {
+  async untilCopyIsReported(host: string, revision: string): Promise<void> {
     const { client, signal } = this.#deps
     const poll = async (limited: AbortSignal): Promise<void> => {
       for (let delay = firstPollMs; ; delay *= 1.5) {
         await pause(commandClock, delay, limited)
-        const { Unmet } = await requestStatus(client, { node: host, ...gateConditions }, limited)
+        const { Unmet } = await requestStatus(client, { node: host, revision, ...gateConditions }, limited)
         if (Unmet.some(isEmptyRevision)) return
       }
     }

@@ -103,7 +103,7 @@ export class Printer implements Reporter {
 
   acted(host: string, action: 'copy' | 'restart', failure: Failure | undefined): void {
     const success = action === 'copy' ? 'copied' : 'restarted'
-    const failed = this.paint('red', `the ${action} failed`)
+    const failed = this.paint('red', action === 'copy' ? 'the copy failed' : 'the restart failed')
     this.print(`  ${printable(host)}: ${failure === undefined ? success : `${failed}: ${printable(failure.reason)}`}\n`)
     const details = [failure?.output ?? '', capitalized(failure?.hint ?? '')].filter(text => text !== '')
     for (const text of details) this.#io.err(`${printableLines(text).replaceAll(/^/gm, '    ')}\n`)

@@ -37,7 +37,7 @@ export async function copyHost(compared: ComparedHost, deps: CopyDeps): Promise<
   const isPartial = access.copy === undefined
   const startFailure = await copy('revision', isPartial ? noFiles : presentFiles(compared), '')
   if (startFailure !== undefined) return startFailure
-  await cluster?.untilCopyIsReported(name)
+  await cluster?.untilCopyIsReported(name, commit)
   const failure =
     (await compareDisk(compared, undefined, deps))
     ?? (await copy('files', files, ''))

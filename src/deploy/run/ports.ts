@@ -52,7 +52,7 @@ export interface Cluster {
   servicesOn(host: string): Promise<readonly string[]>
   liveServices(services: ReadonlySet<string>): Promise<LiveServices>
   /** Waits briefly until an agent reports that its `REVISION` is empty. */
-  untilCopyIsReported(host: string): Promise<void>
+  untilCopyIsReported(host: string, commit: string): Promise<void>
   /** Waits as `muster status -wait` does, or until `isFinal` holds. Yields the last status of each portion. */
   gate(hosts: readonly string[], revision: string, wait: GateWait): AsyncIterable<Portion>
 }

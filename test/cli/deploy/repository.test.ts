@@ -205,7 +205,7 @@ t.test('a missing program is named', async t => {
 
 t.test('after a failed copy, the running copies end and no other starts', async t => {
   const hosts = Array.from({ length: 80 }, (_, i) => `h${String(i).padStart(2, '0')}`)
-  const { workspace, deploy, runs, first, requests } = await start(
+  const { workspace, deploy, runs, first } = await start(
     t,
     {
       'common/empty.json': {},
@@ -228,10 +228,7 @@ t.test('after a failed copy, the running copies end and no other starts', async 
     Stages: { length: 4 },
     Hosts: { 0: { State: 'copy-failed', Base: first }, 15: { State: 'copied' }, 16: { State: 'pending' } },
   })
-  t.notOk(
-    requests.some(request => request.includes('revision=')),
-    'it waits for no host',
-  )
+  t.notMatch(err, /: verified/, 'it waits for no host')
 })
 
 void t.test('nothing is copied if another program has the port of the agent', async t => {

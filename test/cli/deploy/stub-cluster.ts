@@ -58,7 +58,6 @@ export async function start(t: Test, files: Files = threeHosts, options: StubOpt
   const workspace = new Workspace(t)
   const revisions = new Map<string, string>()
   const unverified: object[] = []
-  const isBetweenCopies = (): boolean => /\?node=[^&]*&settled/.test(requests.at(-1) ?? '')
   const status = () => {
     for (const host of hasManifests ? members : []) {
       const revision = workspace.read(`machines/${host}/hosts/${host}/REVISION`)?.trim() ?? ''
@@ -69,9 +68,8 @@ export async function start(t: Test, files: Files = threeHosts, options: StubOpt
       Directory: `/d/hosts/${host}`,
       Nodes: [host],
     }))
-    const Unmet = isBetweenCopies()
-      ? [{ Code: 'revision', Message: 'REVISION is missing, empty or invalid', Nodes: [] }]
-      : []
+    // This ends the wait between two copies, and concerns no host.
+    const Unmet = [{ Code: 'revision', Message: 'REVISION is missing, empty or invalid', Nodes: [] }]
     return { body: { State: 'ok', Agents: { Unknown: [] }, Revisions, Unmet, Unverified: unverified, Problems: [] } }
   }
   const responses: Record<string, StubResponse | (() => StubResponse)> = {
