@@ -235,16 +235,15 @@ t.test('the CI examples in docs/validate.md use existing action inputs and hook 
 t.test('the workflow in docs/deploy-from-git.md validates and plans a pull request', async t => {
   const { folder, copy, server } = createWorkspace(t)
   const [example] = fencedBlocks(fs.readFileSync('docs/deploy-from-git.md', 'utf8'), 'yaml')
-  const target = path.join(folder, 'target')
-  const text = example?.text.replaceAll('sudo ln -s', 'ln -sfn').replaceAll('/etc/muster-deploy', target)
-  const { jobs } = yaml('example', text) as { jobs: { plan: { steps: readonly Partial<Step>[] } } }
+  const { jobs } = yaml('example', example?.text) as { jobs: { plan: { steps: readonly Partial<Step>[] } } }
   fs.symlinkSync(copy, path.join(folder, 'muster'))
-  const templates = [{ source: `${target}/common/templates/a`, destination: '/a' }]
+  const templates = [{ source: '/etc/muster-deploy/common/templates/a', destination: '/a' }]
   for (const side of ['old', 'new'])
     writeFiles(path.join(folder, side), {
+      'deploy.json5': '{ roles: { web: ["web-*"] } }',
       'common/a.json': { templates },
       'common/templates/a': 'text',
-      'hosts/n1/a.json': { service: { name: side } },
+      'roles/web/web.json': { service: { name: side } },
     })
   const runStep = () =>
     run(...withoutNodeOptions('bash', ['-e', '-c', jobs.plan.steps.at(-1)?.run ?? '']), {
