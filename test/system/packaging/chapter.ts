@@ -51,11 +51,16 @@ class Clipboard {
   }
 }
 
-/** The lines that a reader types for these blocks. A line for three machines counts three times. */
+/**
+ * The lines that a reader types for these blocks. A line for three machines counts three times. A
+ * here-document counts as one line.
+ */
 export async function typedLines(blocks: readonly LocatedBlock[], fleet: readonly FleetMachine[]): Promise<string[]> {
   const typed: string[] = []
   for (const block of blocks) {
-    const lines = stepsOf(block).flatMap(({ command }) => command.match(/^[^#\n].*/gm) ?? [])
+    const lines = stepsOf(block).flatMap(
+      ({ command }) => command.replaceAll(/<<'EOF'\n[^]*?^EOF$/gm, '').match(/^[^#\n].*/gm) ?? [],
+    )
     for (const { name } of await machinesOf(block, fleet)) typed.push(...lines.map(line => `${name}: ${line}`))
   }
   return typed

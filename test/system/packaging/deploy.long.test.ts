@@ -5,30 +5,42 @@ import { until } from '../../support/until.js'
 import { runOnMachines } from './chapter.js'
 import { bootMachines, type FleetMachine } from './machine.js'
 import { packageFile } from './packages.js'
-import { prepare, section, startProbe, takeFailures } from './production-fleet.js'
+import { prepare, probeClients, section, takeFailures, takeFailuresExceptRestart } from './production-fleet.js'
 
 const deb = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 const page = (...headings: string[]) => headings.flatMap(one => tutorialBlocks(['docs/deploy-from-git.md', one]))
 
-/** The clone that the page assumes. */
-const createRepository = `set -e
-  apt-get install -y git
-  git config --global user.name test && git config --global user.email test@example.com
-  git init /root/fleet && cd /root/fleet
-  for dir in common hosts/server1 hosts/client2; do mkdir -p $dir && echo {} > $dir/empty.json5; done
-  mkdir hosts/client1 && scp client1:/etc/muster/shop.json5 hosts/client1/
-  git add . && git commit -m 'Add shop'`
+/** Leaves one way in: as `ops`, and from that address. */
+const allowOnlyOps = (from: FleetMachine): string => `set -e
+  apt-get install -y sudo
+  useradd -m ops && install -d /home/ops/.ssh
+  echo "from=\\"${from.address}\\" $(cat /root/.ssh/authorized_keys)" > /home/ops/.ssh/authorized_keys
+  rm /root/.ssh/authorized_keys`
+
+/** When the agent last began to stop, and when it was ready again. All machines have the same monotonic clock. */
+async function lastRestart(machine: FleetMachine): Promise<{ readonly from: number; readonly to: number }> {
+  const timeOf = async (event: string) =>
+    Number(await machine.get(`systemctl show -P ${event}TimestampMonotonic muster`))
+  return { from: await timeOf('ActiveExit'), to: await timeOf('ActiveEnter') }
+}
 
 t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose no lookup', async t => {
-  const fleet = await bootMachines(t, ['server1', 'client1', 'client2'])
-  const [server, first, second] = fleet as [FleetMachine, FleetMachine, FleetMachine]
+  const machines = await bootMachines(t, ['server1', 'server2', 'server3', 'client1', 'client2', 'bastion'])
+  const at = (i: number) => machines[i] ?? assert.fail()
+  const fleet = machines.slice(0, 5)
+  const servers = machines.slice(0, 3)
+  const server = at(0)
+  const first = at(3)
+  const second = at(4)
+  const bastion = at(5)
   const onAll = (script: string) => Promise.all(fleet.map(machine => machine.get(script)))
   const inClone = (script: string) => server.get(`cd /root/fleet && ${script}`)
   const head = () => inClone('git rev-parse HEAD')
   const commit = (edit: string) => inClone(`${edit} && git add -A && git commit -m edit`).then(head)
   const command = 'muster deploy -token-file=/root/deploy.token'
   const deploy = () => inClone(command)
-  const onDisk = () => onAll('cat /etc/muster-deploy/hosts/*/REVISION')
+  const onDisk = () =>
+    Promise.all([server, first, second].map(machine => machine.get('cat /etc/muster-deploy/hosts/*/REVISION')))
   const instances = async (name: string) =>
     JSON.parse(
       await server.get(
@@ -50,28 +62,48 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
       120_000,
     )
 
-  await Promise.all(fleet.map(machine => prepare(machine, deb)))
-  await runOnMachines(t, section('Install'), fleet)
-  const [join] = /muster join muster1_client_\S+/.exec(await server.get('muster init')) ?? assert.fail()
-  await Promise.all([first.get(join), second.get(join)])
+  await Promise.all(machines.map(machine => prepare(machine, deb)))
+  // The last block lists the nodes of the tutorial, which has no client2.
+  await runOnMachines(t, [...section('Install'), ...section('Start the cluster').slice(0, -1)], fleet)
+  await second.get(`muster join ${await server.get('muster join-token create')}`)
+  await server.get('muster operator autopilot state -wait=2m')
   await runOnMachines(t, section('Add a service').slice(0, 1), fleet)
-  server.write('/root/.ssh/config', fleet.map(({ name, address }) => `Host ${name}\nHostName ${address}\n`).join(''))
-  await server.get(createRepository)
+  const shop = '{ service: { name: "shop", port: 8080, check: { http: "http://127.0.0.1:8080/", interval: "5s" } } }'
+  first.write('/etc/muster/shop.json5', `${shop}\n`)
+  await probeClients([first, second], first.address)
+  await runOnMachines(t, page('Start a fleet', 'Create a token'), fleet)
 
-  // The first block restarts the agents, so the lookups start after it.
-  const setup = page('Prepare the machines', 'Create a token')
-  await runOnMachines(t, setup.slice(0, 1), fleet)
-  for (const client of [first, second]) {
-    const lookUp = () => client.get('dig +short @127.0.0.1 -p 8600 shop.service.consul')
-    await until(`${client.name} resolves shop`, async () => (await lookUp()) === first.address)
-    await startProbe(client, first.address)
-  }
-  await runOnMachines(t, setup.slice(1), fleet)
   const untouched = async () => [
-    await onAll('sha256sum /etc/muster/*; systemctl show --property=MainPID muster'),
+    await onAll('sha256sum /etc/muster/*'),
     (await instances('shop')).map(({ CreateIndex }) => CreateIndex),
   ]
   const before = await untouched()
+  const agents = () => onAll('systemctl show --property=MainPID muster')
+  const firstAgents = await agents()
+  const assertNoFailures = async (t: Test, take: typeof takeFailures): Promise<void> => {
+    for (const client of [first, second]) {
+      t.equal(await client.get('systemctl is-active probe'), 'active')
+      t.equal(await take(client), '', `no lookup failed on ${client.name}`)
+    }
+  }
+  const assertRestarts = async (t: Test, deployment: () => Promise<unknown>): Promise<void> => {
+    await assertNoFailures(t, takeFailures)
+    const previous = await agents()
+    await deployment()
+    t.strictSame(
+      (await agents()).filter((pid, i) => pid === previous[i]),
+      [],
+      'every agent has restarted',
+    )
+    const restarts = (await Promise.all(servers.map(lastRestart))).sort((a, b) => a.from - b.from)
+    const times = restarts.flatMap(({ from, to }) => [from, to])
+    t.strictSame(
+      times,
+      times.toSorted((a, b) => a - b),
+      'the servers have restarted one at a time',
+    )
+    await assertNoFailures(t, takeFailuresExceptRestart)
+  }
   /** Each step builds on the previous ones, so the first failure ends the test. */
   const step = async (title: string, run: (t: Test) => Promise<void>): Promise<void> => {
     await t.test(title, run)
@@ -79,14 +111,25 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   }
 
   await step('a good commit is live when the command passes', async t => {
-    await runOnMachines(t, page('Deploy'), fleet)
-    t.strictSame(await ports('ssh'), [22, 22, 22])
-    t.match(await first.sh('runuser -u nobody cat /etc/muster-deploy/common/ssh.json5'), { err: /Permission denied/ })
+    await runOnMachines(t, page('Give machines a role', 'Deploy'), fleet)
+    t.strictSame(await ports('web'), [80, 80])
+    t.match(await first.sh('runuser -u nobody cat /etc/muster-deploy/common/web.json5'), { err: /Permission denied/ })
+  })
+
+  await step('a change that was made by hand is undone only with consent', async t => {
+    await runOnMachines(t, page('Keep or undo a change made by hand'), fleet)
+    t.strictSame(await ports('web'), [80, 80])
+    t.strictSame(await agents(), firstAgents, 'no agent has restarted so far')
+  })
+
+  await step('-restart applies a setting that needs a restart', async t => {
+    await assertRestarts(t, () => runOnMachines(t, page('Change a setting that needs a restart'), fleet))
+    t.equal(await second.get('dig +short @127.0.0.1 -p 8600 shop.service.internal'), first.address)
   })
 
   await step('a name is removed only if the commit allows it', async t => {
     await runOnMachines(t, page('Remove a name'), fleet)
-    t.strictSame(await ports('ssh'), [])
+    t.strictSame(await ports('web'), [])
     await inClone('git revert --no-edit HEAD')
     await deploy()
   })
@@ -120,33 +163,59 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
 
   await step('a missed machine fails the deployment until a copy to it is complete', async t => {
     const previous = await head()
-    const next = await commit('sed -i s/22/23/ common/ssh.json5')
+    const next = await commit('sed -i s/80/81/ roles/web/web.json5')
     const missed = /client2: the copy failed/
     await second.get('systemctl stop ssh')
     await untilDeploymentFails(missed)
-    t.strictSame(await onDisk(), [next, next, previous])
+    t.strictSame((await onDisk()).slice(1), [next, previous])
     // A mount point cannot be replaced, so this copy fails although REVISION is writable.
-    const file = '/etc/muster-deploy/common/ssh.json5'
+    const file = '/etc/muster-deploy/common/web.json5'
     await second.get(`systemctl start ssh && mount --bind ${file} ${file}`)
     await untilDeploymentFails(missed)
-    t.strictSame(await onDisk(), [next, next, ''])
+    t.strictSame((await onDisk()).slice(1), [next, ''])
     // The outdated file gets the time of the new one, and already has its size.
     await second.get(`umount ${file} && touch -d @${await inClone('git log -1 --format=%ct')} ${file}`)
     await deploy()
-    t.strictSame(await ports('ssh'), [23, 23, 23])
+    t.strictSame(await ports('web'), [81, 81])
   })
 
   await step('a commit renames a file, and declares a directory of keys', async t => {
-    server.write('/root/fleet/hosts/server1/data.json5', '{ kv: [{ prefix: "config/", directory: "keys" }] }')
-    server.write('/root/fleet/hosts/server1/keys/pool', '10')
-    await commit('mv hosts/client1/shop.json5 hosts/client1/web.json5')
+    server.write('/root/fleet/roles/server/data.json5', '{ kv: [{ prefix: "config/", directory: "keys" }] }')
+    server.write('/root/fleet/roles/server/keys/pool', '10')
+    await inClone(`sed -i 's/roles: {/& server: ["server*"],/' deploy.json5`)
+    await commit('mv hosts/client1/shop.json5 hosts/client1/store.json5')
     await deploy()
     t.equal(await server.get('muster kv get config/pool'), '10')
   })
 
-  t.strictSame(await untouched(), before, '/etc/muster, the agents and the registration of shop are untouched')
-  for (const client of [first, second]) {
-    t.equal(await client.get('systemctl is-active probe'), 'active')
-    t.equal(await takeFailures(client), '', `no lookup failed on ${client.name}`)
-  }
+  await step('an account with sudo deploys and restarts through a jump host', async t => {
+    await Promise.all([onAll(allowOnlyOps(bastion)), bastion.get(allowOnlyOps(server))])
+    for (const login of ['root@client1', 'ops@client1'])
+      t.match(await server.sh(`ssh -o BatchMode=yes ${login} true`), { code: 255, err: /Permission denied/ }, login)
+    await runOnMachines(t, page('Use sudo and a jump host'), fleet)
+    t.strictSame(await onDisk(), Array(3).fill(await head()))
+    await commit('git rm common/domain.json5')
+    t.match(await server.sh(`cd /root/fleet && ${command}`), { code: 2, out: /Needs a restart/ })
+    await assertRestarts(t, () => inClone(`${command} -restart`))
+  })
+
+  await step('two clusters share a repository', async t => {
+    await runOnMachines(t, page('Keep staging and production in one repository'), fleet)
+    t.strictSame(await onDisk(), Array(3).fill(await head()))
+    // The jump host doubles as the staging cluster.
+    bastion.write('/root/repository', await inClone('git bundle create -q - HEAD | base64 -w0'))
+    await bastion.get(`set -e; cd /root
+      apt-get install -y etcd-server git ./muster_*.deb && muster init
+      cp .ssh/id_ed25519.pub .ssh/authorized_keys
+      base64 -d repository > fleet.bundle && git clone fleet.bundle fleet && cd fleet
+      muster deploy -init -dir=staging
+      ln -s ../../production/roles/web/web.json5 staging/common/
+      git add . && git commit -m 'Add staging'
+      cd staging && muster deploy`)
+    t.match(await bastion.get('muster catalog services'), /^web$/m)
+    t.match(await bastion.sh('cd /root/fleet/production && muster deploy'), { code: 1, err: /cluster/ })
+  })
+
+  t.strictSame(await untouched(), before, '/etc/muster and the registration of shop are untouched')
+  await assertNoFailures(t, takeFailures)
 })

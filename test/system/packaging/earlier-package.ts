@@ -1,12 +1,22 @@
 // @requires git git-history npm
 import fs from 'node:fs'
 import path from 'node:path'
+import type { Test } from 'tap'
 import { previousRelease } from '../../compat/releases.js'
+import { tutorialBlocks, type LocatedBlock } from '../../support/shell-document.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { must } from './debian-root.js'
 
 export const previousDebianPackage = (): Promise<string> => previousPackage('deb', '.deb')
 
 export const previousImage = (): Promise<string> => previousPackage('image', '-image.tar.gz')
+
+/** Resolves with a function that returns the commands under some headings of a page, as the previous release had it. */
+export async function previousPage(t: Test, page: string): Promise<(...headings: string[]) => readonly LocatedBlock[]> {
+  const file = path.join(temporaryDirectory(t), path.basename(page))
+  await must('sh', ['-c', 'git show "$0" > "$1"', `${previousRelease.commit}:${page}`, file])
+  return (...headings) => headings.flatMap(heading => tutorialBlocks([file, heading]))
+}
 
 /**
  * Appends `~` to the version of the installed Debian package. Ansible and apt skip a package whose version is

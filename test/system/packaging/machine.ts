@@ -78,11 +78,12 @@ const fleetDownloads = [
   'cron',
   'git',
   'rsync',
+  'sudo',
 ]
 
 /**
  * Boots one machine for each host name, on a private network with the addresses 10.0.0.1, 10.0.0.2 and so on. Root can
- * use ssh between them. They are gone when the test ends.
+ * use ssh between them, by name or address. They are gone when the test ends.
  */
 export async function bootMachines(t: Test, names: readonly string[]): Promise<readonly FleetMachine[]> {
   const base = await debianRoot(`fleet-${fleetDownloads.join('-')}`, [`--include=${fleetPackages.join(',')}`], root =>
@@ -90,6 +91,7 @@ export async function bootMachines(t: Test, names: readonly string[]): Promise<r
   )
   const network = await Network.open(names.length, { isolated: true })
   t.teardown(() => network.close())
+  const sshConfig = network.hosts.map(({ address }, i) => `Host ${names[i]}\n  HostName ${address}\n`).join('')
   return Promise.all(
     network.hosts.map(({ name: namespace, address }, i) => {
       const name = names[i] ?? ''
@@ -97,6 +99,7 @@ export async function bootMachines(t: Test, names: readonly string[]): Promise<r
         const root = await mountOverlay(t, base)
         fs.writeFileSync(path.join(root, 'etc/hostname'), `${name}\n`)
         fs.writeFileSync(path.join(root, 'etc/hosts'), `127.0.0.1 localhost\n127.0.1.1 ${name}\n`)
+        fs.writeFileSync(path.join(root, 'root/.ssh/config'), sshConfig)
         const machine = await boot(t, root, `--network-namespace-path=/run/netns/${namespace}`)
         return { ...machine, name, address, reinstall: () => machine.powerOff().then(install) }
       }

@@ -1,5 +1,6 @@
 import assert from 'node:assert'
 import t from 'tap'
+import { tutorialBlocks } from '../../support/shell-document.js'
 import { until } from '../../support/until.js'
 import { runOnMachines } from './chapter.js'
 import { packageFile } from './packages.js'
@@ -7,6 +8,7 @@ import {
   bootFleet,
   byHand,
   loseServers,
+  onServer1,
   reinstall,
   section,
   startProbe,
@@ -27,7 +29,9 @@ t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by 
   }
 
   const setup = byHand('Create and copy the files')
-  await runOnMachines(t, [...section('Install'), ...setup, ...section('Forward DNS', 'Add a service')], fleet)
+  await runOnMachines(t, [...section('Install'), ...setup, ...section('Forward DNS')], fleet)
+  const startFleet = tutorialBlocks(['docs/deploy-from-git.md', 'Start a fleet']).slice(0, 1)
+  await runOnMachines(t, [...startFleet, ...section('Add a service'), onServer1('cd /root/muster')], fleet)
   await startProbe(client)
   await admin('muster kv put greeting hello')
   await runOnMachines(t, byHand('Back up its secrets'), fleet)

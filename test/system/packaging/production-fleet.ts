@@ -21,10 +21,19 @@ export const section = (...headings: string[]): readonly LocatedBlock[] =>
 
 export const byHand = (heading: string): readonly LocatedBlock[] => tutorialBlocks(['docs/cluster-by-hand.md', heading])
 
+/** A command that a page gives in its prose, for the shell of `server1`. */
+export const onServer1 = (command: string): LocatedBlock => ({
+  language: 'sh',
+  text: `# On server1\n${command}`,
+  line: 1,
+  where: command,
+})
+
 /** Sets up what the chapter assumes of a machine. Only server2 gets systemd-resolved. */
 export async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {
   machine.copy(deb, '/root/muster_0_any.deb')
   machine.write('/etc/resolv.conf', 'nameserver 10.0.0.99\n')
+  machine.write('/root/.gitconfig', '[user]\nname = test\nemail = test@example.com\n')
   if (machine.name === 'server2') await machine.get('apt-get install -y systemd-resolved')
   return machine
 }
@@ -67,6 +76,10 @@ export async function loseServers(t: Test, fleet: FleetMachine[], deb: string, p
 export const takeFailures = (client: FleetMachine): Promise<string> =>
   client.get('cat /root/failures && : > /root/failures')
 
+/** Like `takeFailures`, but without the lookups that have found the client's own agent restarting. */
+export const takeFailuresExceptRestart = async (client: FleetMachine): Promise<string> =>
+  (await takeFailures(client)).replaceAll(/.* DNS: .*connection refused.*\n?/g, '')
+
 const probe = (shopAddress: string): string => `while sleep 0.2; do
   answer=$(dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 shop.service.consul)
   [ "$answer" = ${shopAddress} ] || echo "$(date +%T) DNS:" $answer
@@ -81,6 +94,15 @@ done >> /root/failures`
 export async function startProbe(client: FleetMachine, shopAddress = '10.0.0.4'): Promise<void> {
   client.write('/opt/probe', probe(shopAddress))
   await client.get('touch /root/failures && systemd-run --unit=probe sh /opt/probe')
+}
+
+/** Starts the probe on each client, once that client resolves `shop`. */
+export async function probeClients(clients: readonly FleetMachine[], shopAddress: string): Promise<void> {
+  for (const client of clients) {
+    const lookUp = () => client.get('dig +short @127.0.0.1 -p 8600 shop.service.consul')
+    await until(`${client.name} resolves shop`, async () => (await lookUp()) === shopAddress)
+    await startProbe(client, shopAddress)
+  }
 }
 
 /** Waits until every agent is a member and has no problems. */

@@ -3,9 +3,9 @@ import t from 'tap'
 import { version } from '../../../src/version.js'
 import { previousRelease } from '../../compat/releases.js'
 import { runOnMachines } from './chapter.js'
-import { outdatePackage, previousDebianPackage } from './earlier-package.js'
+import { outdatePackage, previousDebianPackage, previousPage } from './earlier-package.js'
 import { packageFile } from './packages.js'
-import { bootFleet, section, startProbe, untilHealthy } from './production-fleet.js'
+import { bootFleet, section, startProbe, takeFailuresExceptRestart, untilHealthy } from './production-fleet.js'
 
 const current = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 
@@ -17,7 +17,12 @@ t.test('the commands in docs/install-and-upgrade.md upgrade a cluster from the p
   const onAll = (script: string) => Promise.all(fleet.map(machine => machine.get(script)))
   const versions = () => onAll(`dpkg-query --show --showformat='\${Version}' muster`)
   const admin = (script: string) => at(0).sh(script)
-  const setup = section('Install', 'Start the cluster', 'Forward DNS', 'Add a service', 'Run HAProxy from a template')
+  const previousSection = await previousPage(t, 'docs/production.md')
+  const setup = [
+    ...previousSection('Install', 'Start the cluster'),
+    ...section('Forward DNS'),
+    ...previousSection('Add a service', 'Run HAProxy from a template'),
+  ]
   await runOnMachines(t, setup, fleet)
   await onAll(outdatePackage)
   const previous = `${previousRelease.version}~`
@@ -39,14 +44,12 @@ t.test('the commands in docs/install-and-upgrade.md upgrade a cluster from the p
   t.strictSame(await versions(), [version, version, version, version])
   const token = await at(0).get(`sed -n 's/^ *initial_management: "\\(.*\\)",/\\1/p' /etc/muster/10-init.json5`)
   await untilHealthy(fleet, token, 'the upgrade')
-  await runOnMachines(t, section('Back up'), fleet)
+  await runOnMachines(t, previousSection('Back up'), fleet)
   const members = (await admin('muster members')).out.split('\n')
   t.equal(members.filter(line => line.includes(` ${version} `)).length, 4, 'every agent runs the new version')
   t.equal((await admin('muster kv get greeting')).out, 'hello\n')
   t.notOk(['0', templateBefore].includes(await templateUnit()), 'templates restart')
-  // The upgrade restarts the agent that the probe queries.
-  const failures = (await client.get('cat /root/failures')).replaceAll(/.* DNS: .*connection refused.*\n?/g, '')
-  t.equal(failures, '', 'no other lookup or request failed')
+  t.equal(await takeFailuresExceptRestart(client), '', 'no other lookup or request failed')
 
   later.copy(current, '/root/muster_0_any.deb')
   await runOnMachines(t, section('Install'), [later])

@@ -9,6 +9,7 @@ import { packageFile } from './packages.js'
 import {
   bootFleet,
   loseServers,
+  onServer1,
   reinstall,
   section,
   startProbe,
@@ -29,6 +30,11 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
 
   const typed = await typedLines(section('Install', 'Start the cluster'), fleet)
   t.ok(typed.length <= 10, `the cluster takes at most ten lines:\n${typed.join('\n')}`)
+  const firstDeployment = await typedLines(section('Deploy the settings'), fleet)
+  const commands = [...typed, ...firstDeployment].flatMap(line => line.split(' && '))
+  // Of ten machines, the six further clients would add only their own two commands.
+  const further = commands.filter(command => !/: (apt install|muster join|muster init$)/.test(command))
+  t.ok(further.length <= 10, `the first deployment takes at most ten further commands:\n${further.join('\n')}`)
   await onAll('systemctl stop ssh')
   t.not((await at(0).sh('ssh 10.0.0.2 true')).code, 0, 'there is no SSH')
   await runOnMachines(t, section('Install'), fleet)
@@ -62,10 +68,17 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
     )
   }
 
-  const setup = ['Open the web UI', 'Forward DNS', 'Add a service', 'Run HAProxy from a template']
-  await runOnMachines(t, section(...setup, 'Monitor the fleet'), fleet)
+  await runOnMachines(t, section('Deploy the settings', 'Open the web UI', 'Forward DNS', 'Add a service'), fleet)
+  const proxy = section('Run HAProxy from a template', 'Protect HAProxy with a check')
+  await runOnMachines(t, [...proxy, ...section('Monitor the fleet')], fleet)
+  const deployToNewMachines = (agents: readonly FleetMachine[]) =>
+    untilHealthy(agents, token, 'a machine has joined').then(() =>
+      runOnMachines(t, [onServer1('cd /root/fleet && muster deploy -restart')], fleet),
+    )
   await runOnMachines(t, section('Install'), [later])
   await runOnMachines(t, section('Add a machine'), [...fleet, later])
+  await deployToNewMachines([...fleet, later])
+  t.match(await client.get('curl -s 10.0.0.5:8500/v1/status/leader'), '10.0.0.', 'a new machine gets the settings')
   const lookUp = (machine: FleetMachine, name: string) =>
     machine.get(`dig +short @127.0.0.1 -p 8600 ${name}.service.consul`)
   t.equal(await lookUp(later, 'shop'), '10.0.0.4')
@@ -78,6 +91,28 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await runOnMachines(t, section('Back up'), fleet)
   t.equal(await admin('stat -c %U:%a /var/backups/muster /var/backups/muster/*.snap'), 'muster:700\nmuster:600')
   await isHealthy('the installation')
+
+  await t.test('a commit that breaks the template fails, and a harmless one passes', async t => {
+    const deployEdit = async (edit: string, wait: string) => {
+      await admin(`cd /root/fleet && ${edit} roles/lb/haproxy/haproxy.ctmpl && git commit -am edit`)
+      return at(0).sh(`cd /root/fleet && muster deploy -wait=${wait} 2>&1`)
+    }
+    const revert = () => admin('cd /root/fleet && git revert --no-edit HEAD && muster deploy')
+    const rejected = /client1.*check "service:haproxy" now has a warning/
+    for (const edit of [': >', `echo '# {{ "nothing" }}' >`, `sed -i 's/in .Tags "lb"/in .Tags "bl"/'`]) {
+      t.match(await deployEdit(edit, '20s'), { code: 2, out: rejected }, edit)
+      await revert()
+    }
+    t.match(await deployEdit("sed -i 's/maxconn 4096/maxconn 4000/'", '2m'), { code: 0 })
+    t.match(await client.get('cat /etc/haproxy/haproxy.cfg'), 'maxconn 4000')
+    t.equal(await takeFailures(client), '', 'HAProxy has served every request')
+
+    // HAProxy accepts this file, so only a request shows the harm.
+    const misrouted = await deployEdit("sed -i 's/use_backend service_/use_backend other_/'", '20s')
+    t.match(misrouted, { code: 2, out: /client1.*check "service:haproxy" (failed|has stopped)/ })
+    await revert()
+    t.notMatch(await takeFailures(client), 'DNS')
+  })
 
   t.match(await admin('muster doctor'), /\bok\b/)
   t.match(await client.get('muster doctor'), /muster-template@haproxy.service is running/)
@@ -114,9 +149,9 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
     })
   const untilFine = () => untilStatus(0, /3 of 3 are healthy.*every agent runs.*the last snapshot is/s)
   await untilFine()
-  await client.get('sed -i s/port:/prot:/ /etc/muster/shop.json5')
-  await untilStatus(2, /client1 +\/etc\/muster\/shop\.json5:1 is invalid/)
-  await client.get('sed -i s/prot:/port:/ /etc/muster/shop.json5')
+  await client.get('sed -i s/port:/prot:/ /etc/muster-deploy/common/shop.json5')
+  await untilStatus(2, /client1 +\/etc\/muster-deploy\/common\/shop\.json5:1 is invalid/)
+  await client.get('sed -i s/prot:/port:/ /etc/muster-deploy/common/shop.json5')
   await untilFine()
   await at(1).get('systemctl stop muster')
   await untilStatus(2, /2 of 3 are healthy; one more failure stops writes\. server2 failed/)
@@ -134,6 +169,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await setTimeout(10_000)
   await reinstall(t, fleet, deb, [2])
   await runOnMachines(t, section('Replace a server'), fleet)
+  await deployToNewMachines([...fleet, later])
   await isHealthy('the replacement')
   t.match(recorded.join(), 'recorded-on-server3')
   t.strictSame(
@@ -143,6 +179,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   )
   await untilFine()
 
+  const repository = await admin('git -C /root/fleet bundle create -q - HEAD | base64 -w0')
   await loseServers(t, fleet, deb, '/etc')
   const routesToServers = (verb: string) => later.get(`for n in 1 2 3; do ip route ${verb} blackhole 10.0.0.$n; done`)
   await routesToServers('add')
@@ -151,6 +188,9 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await routesToNewService('blog')
   t.match((await at(0).sh('muster doctor')).out, 'waiting for 1 client agent')
   await routesToServers('del')
+  at(0).write('/root/repository', repository)
+  await admin('cd /root && base64 -d repository > fleet.bundle && git clone fleet.bundle fleet')
+  await deployToNewMachines([...fleet, later])
   await isHealthy('the restore')
 
   await client.get('rm /root/probe-db')
