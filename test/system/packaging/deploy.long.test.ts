@@ -130,8 +130,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   await step('a name is removed only if the commit allows it', async t => {
     await runOnMachines(t, page('Remove a name'), fleet)
     t.strictSame(await ports('web'), [])
-    await inClone('git revert --no-edit HEAD')
-    await deploy()
+    await inClone(`git revert --no-edit HEAD && ${command} -allow-removal=www`)
   })
 
   await step('a broken commit stops at the first machine, and the printed rollback removes it', async t => {

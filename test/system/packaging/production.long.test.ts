@@ -32,8 +32,8 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   t.ok(typed.length <= 10, `the cluster takes at most ten lines:\n${typed.join('\n')}`)
   const firstDeployment = await typedLines(section('Deploy the settings'), fleet)
   const commands = [...typed, ...firstDeployment].flatMap(line => line.split(' && '))
-  // Of ten machines, the six further clients would add only their own two commands.
-  const further = commands.filter(command => !/: (apt install|muster join|muster init$)/.test(command))
+  // More clients would add only their own two commands. The list of nodes is only for the reader to look at.
+  const further = commands.filter(command => !/: (apt install|muster (join|init$|catalog nodes))/.test(command))
   t.ok(further.length <= 10, `the first deployment takes at most ten further commands:\n${further.join('\n')}`)
   await onAll('systemctl stop ssh')
   t.not((await at(0).sh('ssh 10.0.0.2 true')).code, 0, 'there is no SSH')
