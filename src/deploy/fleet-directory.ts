@@ -45,7 +45,7 @@ export async function compareFleets(oldPath: string, newPath: string, options: O
 async function validateLayout(layout: Layout, checkout: Checkout): Promise<ValidatedHosts> {
   const hosts = layout.writtenHosts.map(name => ({ name, isServer: undefined }))
   const validated = await validateHosts(layout, hosts, checkout)
-  return { ...validated, diagnostics: [...layout.roleWarnings(undefined), ...validated.diagnostics] }
+  return { ...validated, diagnostics: [...layout.warnings(undefined), ...validated.diagnostics] }
 }
 
 const readLayout = (directory: string): Promise<Layout | undefined> =>

@@ -6,7 +6,14 @@ export { newFleetFile } from './layout/new-fleet-file.js'
 export { isEmptyRevision, pendingEvidence, type Member, type Portion } from './plan/host-status.js'
 export type { Loss } from './plan/losses.js'
 export { hostList, type Objection } from './plan/objections.js'
-export { idOf, type Host, type LiveInstance, type LiveServices, type NoManifest } from './plan/types.js'
+export {
+  idOf,
+  type Host,
+  type LiveInstance,
+  type LiveServices,
+  type NoManifest,
+  type RunningService,
+} from './plan/types.js'
 export { runDeployment } from './run/deployment.js'
 export type { Cluster, ClusterOptions, DeployDeps, DeployRequest, GateWait, Lock, Reporter } from './run/ports.js'
 export { DeploymentRecord, type HostState, type Outcome } from './run/record.js'

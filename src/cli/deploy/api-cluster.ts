@@ -10,6 +10,7 @@ import {
   type Member,
   type NoManifest,
   type Portion,
+  type RunningService,
 } from '../../deploy/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
@@ -115,13 +116,13 @@ export class ApiCluster implements Cluster {
     })
   }
 
-  async servicesOn(host: string): Promise<readonly string[]> {
+  async servicesOn(host: string): Promise<readonly RunningService[]> {
     const path = `/v1/catalog/node-services/${pathSegment(host)}`
     const node = await this.#get<{ readonly Services: readonly HealthRow['Service'][] | null } | null>(
       path,
       this.#stale,
     )
-    return (node?.Services ?? []).map(({ Service }) => Service)
+    return (node?.Services ?? []).map(({ Service, Tags }) => ({ name: Service, tags: Tags ?? [] }))
   }
 
   async liveServices(services: ReadonlySet<string>): Promise<LiveServices> {
@@ -219,7 +220,7 @@ function assertComplete({ Filtered, Agents }: FleetStatus): void {
     'DEPLOY_TOKEN',
     'the token may not read all agents, nodes and services, so harm could go unseen',
     {
-      hint: `pass a token with these rules: ${rules.join(' ')}`,
+      hint: `pass a token with these rules: ${rules.join(' ')}; "muster deploy -init" prints the whole policy`,
     },
   )
 }

@@ -42,6 +42,7 @@ export async function init({ request, flags, client, io }: Invocation): Promise<
     fs.writeFileSync(path.join(directory, 'common/.gitkeep'), '')
     io.out('Created common/, whose files every host gets.\n')
   }
+  io.out('Commit your files, and then run "muster deploy".\n')
   const self = await client.get<Self>('/v1/agent/self').catch(orWarn("replace NODE below with the agent's node name"))
   io.out(
     self?.DebugConfig?.ACLsEnabled === false
@@ -52,7 +53,7 @@ export async function init({ request, flags, client, io }: Invocation): Promise<
 }
 
 const tokenCommands = (node: string): string => `
-To create the token for deployments through this agent, run these commands with a management token:
+A management token can deploy. To give other accounts and CI a token for this agent, run these commands:
 
 muster acl policy create -name deploy -rules - <<'EOF'
 agent_prefix "" { policy = "read" }
@@ -63,5 +64,5 @@ key "muster/deploy/.lock" { policy = "write" }
 EOF
 muster acl token create -description deploy -policy-name deploy -token-sink-file ~/deploy.token
 
-Then deploy with -token-file ~/deploy.token, or with that path in MUSTER_HTTP_TOKEN_FILE.
+They then deploy with -token-file ~/deploy.token, or with that path in MUSTER_HTTP_TOKEN_FILE.
 `

@@ -94,7 +94,7 @@ export class Printer implements Reporter {
     const sections = stages.map(stage => linesByHosts(changesOfHosts(stage), this.#hasColor))
     for (const [at, lines] of sections.entries())
       if (lines !== '') this.print(`\nStage ${at + 1}\n${lines.trimEnd()}\n`)
-    if (sections.every(lines => lines === '')) this.step('No changes.')
+    if (sections.every(lines => lines === '') && this.#record.drift.size === 0) this.step('No changes.')
   }
 
   restarts(hosts: readonly string[]): void {
@@ -122,6 +122,8 @@ export class Printer implements Reporter {
     this.print(`\nStatus of ${printable(listAtMost(hosts, 3))}:\n${lines}`)
     if (status.Unmet.some(({ Code }) => Code === 'check'))
       this.step('"muster explain SERVICE" shows why a check fails.')
+    if (status.Problems.some(({ AffectsFiles }) => AffectsFiles))
+      this.step('"muster doctor" on that machine shows the cause of a problem with its files.')
   }
 
   needsRestart(groups: readonly AgentGroup[]): void {

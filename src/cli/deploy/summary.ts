@@ -60,11 +60,12 @@ export function summaryJson(
   }
 }
 
-export function passedLine({ commit, states, unverified }: DeploymentRecord, paint: Paint): string {
+export function passedLine({ commit, states, absent, unverified }: DeploymentRecord, paint: Paint): string {
   const inState = (wanted: HostState) => [...states].filter(([, state]) => state === wanted).map(([name]) => name)
   const skipped = inState('skipped')
   const notes = [
     ...(skipped.length === 0 ? [] : [` Skipped: ${printable(listAtMost(skipped, maxNamed))}.`]),
+    ...(absent.length === 0 ? [] : [` Not running: ${printable(listAtMost(absent, maxNamed))}.`]),
     ...(unverified.length === 0 ? [] : [' It may have broken what is listed as unverified.']),
   ]
   const verdict = `Deployed ${shortCommit(commit)} to ${count(inState('verified').length, 'host')}.`

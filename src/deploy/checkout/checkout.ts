@@ -9,7 +9,7 @@ import type { HostFiles, Tree } from '../layout/host-files.js'
 import { OtherFiles } from '../stages/other-files.js'
 import { compareHost, type HostComparison } from './compare-host.js'
 import { Unpacked, type Location } from './unpacked.js'
-import { validateHost } from './validate-host.js'
+import { nodeNameErrors, validateHost, type HostValidation } from './validate-host.js'
 import { writeFiles } from './write-files.js'
 
 export interface CheckoutDeps {
@@ -34,7 +34,7 @@ export class Checkout {
   readonly #cache = new LoadCache()
   readonly #otherFiles = new OtherFiles()
   readonly #written = new Set<string>()
-  readonly #validations = new Map<string, Validation>()
+  readonly #validations = new Map<string, HostValidation>()
   readonly #comparisons = new Map<string, ReturnType<typeof compareHost>>()
 
   constructor(deps: CheckoutDeps) {
@@ -51,7 +51,9 @@ export class Checkout {
     this.#validations.set(key, validation)
     return {
       ...validation,
-      diagnostics: validation.diagnostics.map(one => unpacked.restore(one)),
+      diagnostics: [...validation.diagnostics, ...nodeNameErrors(validation, machine.name)].map(one =>
+        unpacked.restore(one),
+      ),
       get files() {
         return validation.files.map(file => unpacked.sourceOf(file))
       },

@@ -81,6 +81,10 @@ async function resolveName(git: Git, name: string): Promise<Pick<OpenCommit, 'id
     throw new MusterError('DEPLOY_GIT', `${quoted} is ambiguous in this clone`, {
       hint: 'write refs/heads/NAME for a branch, refs/tags/NAME for a tag, or the full commit ID',
     })
+  if (code !== 0 && name === 'HEAD')
+    throw new MusterError('DEPLOY_GIT', `HEAD names no commit (${err.split('\n')[0]})`, {
+      hint: 'commit the files first',
+    })
   const id = out.trim()
   if (code !== 0 || !/^[\da-f]+$/.test(id))
     throw new MusterError('DEPLOY_GIT', `${quoted} names no commit in this clone (${err.split('\n')[0]})`, {

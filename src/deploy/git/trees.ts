@@ -3,6 +3,8 @@ import { hash } from 'node:crypto'
 import { posix } from 'node:path'
 import { MusterError } from '../../lib/errors.js'
 import {
+  assertCopyableName,
+  isEditorLock,
   linkLoop,
   maxDeployedFiles,
   tooManyFiles,
@@ -108,9 +110,8 @@ export class Trees {
   async #child(parent: Located, name: string, path: string, links = { count: 0 }): Promise<Located | undefined> {
     const { entry, realPath } = parent
     const child = entry.kind === 'directory' ? (await this.#entriesOf(entry)).get(name) : undefined
-    // git itself checks names only when it writes a work tree.
-    if (child !== undefined && /^\.{0,2}$|[/\\\ufffd]/.test(name))
-      throw unusable(path, 'has a name that cannot be copied', 'use a name in UTF-8, without a backslash')
+    if (child !== undefined) assertCopyableName(name, path)
+    if (isEditorLock(name)) return undefined
     if (child?.kind === 'submodule') throw unusable(path, 'is a submodule', 'commit its files to this repository')
     if (child?.kind !== 'link') return child && { entry: child, realPath: posix.join(realPath, name), parent }
     const target = (await this.#blobOf(child)).content.toString()

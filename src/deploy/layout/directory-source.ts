@@ -2,7 +2,16 @@ import { hash } from 'node:crypto'
 import fs from 'node:fs'
 import { errorMessage } from '../../lib/errors.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
-import { linkLoop, maxDeployedFiles, tooManyFiles, unusable, type FileSource, type SourceFile } from './file-source.js'
+import {
+  assertCopyableName,
+  isEditorLock,
+  linkLoop,
+  maxDeployedFiles,
+  tooManyFiles,
+  unusable,
+  type FileSource,
+  type SourceFile,
+} from './file-source.js'
 
 const executableBit = 0o100
 
@@ -33,9 +42,11 @@ function filesIn(top: string): readonly SourceFile[] {
   return files
 }
 
-/** Leaves out the locks of Emacs, which are dangling links. */
-const namesIn = (directory: string): readonly string[] =>
-  reading(directory, () => fs.readdirSync(directory).filter(name => !name.startsWith('.#')))
+function namesIn(directory: string): readonly string[] {
+  const names = reading(directory, () => fs.readdirSync(directory))
+  for (const name of names) assertCopyableName(name, `${directory}/${name}`)
+  return names.filter(name => !isEditorLock(name))
+}
 
 function readFile(source: string): SourceFile {
   const stats = reading(source, () => fs.statSync(source))

@@ -51,3 +51,12 @@ export const tooManyFiles = (directory: string): UnusableFiles =>
 
 export const linkLoop = (link: string): UnusableFiles =>
   unusable(link, 'is a link to a directory that contains it', 'delete the link')
+
+/** git itself checks names only when it writes a work tree. @throws UnusableFiles */
+export function assertCopyableName(name: string, file: string): void {
+  if (/^\.{0,2}$|[/\\\ufffd]/.test(name))
+    throw unusable(file, 'has a name that cannot be copied', 'use a name in UTF-8, without a backslash')
+}
+
+/** The locks of Emacs are dangling links, which no machine gets. */
+export const isEditorLock = (name: string): boolean => name.startsWith('.#')

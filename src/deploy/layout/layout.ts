@@ -16,10 +16,18 @@ import { noFiles, treeOf, type HostFiles, type Tree } from './host-files.js'
 export const matchesHost = (pattern: string, host: string): boolean =>
   matchesWildcard(pattern.toLowerCase(), host.toLowerCase())
 
+const misspellings: ReadonlyMap<string, string> = new Map([
+  ['deploy.json', fleetFileName],
+  ['role', 'roles'],
+  ['host', 'hosts'],
+])
+
 interface Parts {
   readonly file: FleetFile | undefined
   readonly hostDirectories: readonly string[]
   readonly roleDirectories: readonly string[]
+  /** The keys of {@link misspellings} that exist. */
+  readonly misnamed: readonly string[]
 }
 
 export class Layout {
@@ -33,6 +41,7 @@ export class Layout {
   /** By the name in lower case. */
   readonly #spellings: ReadonlyMap<string, string>
   readonly #source: FileSource
+  readonly #misnamed: readonly string[]
 
   /**
    * Resolves with undefined if the directory has neither `deploy.json5` nor `common`.
@@ -51,10 +60,21 @@ export class Layout {
         'delete one of them',
       )
     const roleDirectories = file === undefined ? [] : await subdirectories(source, posix.join(directory, 'roles'))
-    return new Layout(source, directory, { file, hostDirectories, roleDirectories })
+    const misnamed = []
+    for (const name of misspellings.keys()) {
+      const path = posix.join(directory, name)
+      const found = name.includes('.') ? await source.fileAt(path) : file && (await source.namesIn(path))
+      if (found !== undefined) misnamed.push(name)
+    }
+    return new Layout(source, directory, { file, hostDirectories, roleDirectories, misnamed })
   }
 
-  private constructor(source: FileSource, directory: string, { file, hostDirectories, roleDirectories }: Parts) {
+  private constructor(
+    source: FileSource,
+    directory: string,
+    { file, hostDirectories, roleDirectories, misnamed }: Parts,
+  ) {
+    this.#misnamed = misnamed
     this.#source = source
     this.directory = directory
     this.file = file
@@ -85,15 +105,15 @@ export class Layout {
   }
 
   /**
-   * Returns a warning for each role, directory and pattern without a counterpart.
+   * Returns a warning for each misspelled name, and for each role, directory and pattern without a counterpart.
    * @param machines undefined if they are unknown
    */
-  roleWarnings(machines: readonly string[] | undefined): readonly Diagnostic[] {
+  warnings(machines: readonly string[] | undefined): readonly Diagnostic[] {
     const names = this.#roles.map(([name]) => name)
     const at = { file: posix.join(this.directory, fleetFileName), line: 1, column: 1 }
     const warning = (message: string, name: string, candidates: readonly string[], remedy: string): Diagnostic => {
       const near = nearest(name, candidates)
-      return { severity: 'warning', code: 'unused-role', at, message, hint: near ? didYouMean(near) : remedy }
+      return { severity: 'warning', code: 'fleet-layout', at, message, hint: near ? didYouMean(near) : remedy }
     }
     const unused = this.#roleDirectories.filter(name => !names.includes(name))
     const empty = names.filter(name => !this.#roleDirectories.includes(name))
@@ -101,6 +121,9 @@ export class Layout {
       patterns.filter(one => machines?.some(host => matchesHost(one, host)) === false).map(one => [name, one] as const),
     )
     return [
+      ...this.#misnamed.map(name =>
+        warning(`${name} is not read`, name, [], `if it is meant for muster, rename it to ${misspellings.get(name)}`),
+      ),
       ...empty.map(name => warning(`the role ${name} has no files`, name, unused, `add them to roles/${name}`)),
       ...unused.map(name => warning(`no host gets roles/${name}`, name, empty, 'list its hosts in "roles"')),
       ...unmatched.map(([name, pattern]) =>
@@ -120,8 +143,8 @@ export class Layout {
     for (const role of roles.split('/').filter(name => name !== ''))
       for (const [path, file] of await this.#entriesIn(`roles/${role}`)) {
         const other = files.get(path)
-        if (other !== undefined) throw collision(file, other)
-        files.set(path, file)
+        if (other === undefined) files.set(path, file)
+        else if (!isForRepository(path)) throw collision(file, other)
       }
     for (const [path, file] of files)
       for (let above = posix.dirname(path); above !== '.'; above = posix.dirname(above)) {
@@ -153,6 +176,10 @@ async function subdirectories(source: FileSource, directory: string): Promise<re
     .map(([name]) => name)
     .sort(compareText)
 }
+
+/** Each directory may have these, and no machine needs them. */
+const isForRepository = (path: string): boolean =>
+  /(?:^|\/)(?:readme(?:\.(?:md|txt|rst|adoc))?|\.git\w+|\.keep)$/i.test(path)
 
 const collision = (file: SourceFile, other: SourceFile): Error =>
   unusable(

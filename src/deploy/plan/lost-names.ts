@@ -110,8 +110,9 @@ class Search {
         ({ before, after }) => !sameData(before?.queries.get(name)?.query, after.queries.get(name)?.query),
       )
       const hosts = this.#takersOfQuery(declared, later.get(name), editors)
-      const { origin } = hosts[0]?.before?.queries.get(name) ?? declared
-      return hosts.length === 0 ? [] : { name, hosts, origin: hosts[0]?.sourceOf(origin) ?? origin }
+      const declaring = [...hosts, ...receiving, ...others, ...done].find(({ before }) => before?.queries.has(name))
+      const { origin } = declaring?.before?.queries.get(name) ?? declared
+      return hosts.length === 0 ? [] : { name, hosts, origin: declaring?.sourceOf(origin) ?? origin }
     })
   }
 

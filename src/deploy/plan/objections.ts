@@ -83,21 +83,34 @@ function toAgent({ absence }: Host, isFirst: boolean): Objection | undefined {
       `${absence}; it gets the commit anyway, and the names that it removes and the changes made by hand there go unseen`,
       'start the agent once the commit is copied',
     )
-  return error(absence, 'leave a host out with -skip=NAME, or copy the commit to it anyway with -first=NAME')
+  return error(
+    absence,
+    'leave a host out with -skip=NAME, or copy the commit to it anyway with -first=NAME; if no machine has that name, rename or delete hosts/NAME',
+  )
 }
 
-function toManifest({ noManifest }: Host, isOverwritten: boolean): Objection | undefined {
+function toManifest(host: Host, isOverwritten: boolean): Objection | undefined {
+  const { noManifest, isCopying, hasStrayFiles } = host
+  if (isCopying && hasStrayFiles)
+    return warning(
+      'the last copy has not ended, so its files cannot be told from changes made by hand, and both are replaced',
+    )
   if (noManifest === undefined || noManifest.cause === 'down') return undefined
   const message = `${noManifest.reason}, so changes made by hand there go unseen`
   return !['failed', 'too-large'].includes(noManifest.cause) || isOverwritten
     ? warning(message)
-    : error(message, 'run the command again once the servers can read that manifest, or consent with -overwrite=NAME')
+    : error(
+        message,
+        'if the machine is down, leave it out with -skip=NAME; to copy without its manifest, pass -overwrite=NAME',
+      )
 }
 
 function toBase(host: Host, isFirst: boolean, commit: CommitName): Objection | undefined {
   const { base, isBeforeIncomplete, revision } = host
   const unseen = 'so the names that the commit removes there go unseen'
   if (base === 'missing') {
+    // The branch of a squash merge is often deleted.
+    if (!isBeforeIncomplete && host.changedPaths.length === 0) return undefined
     const message = `the running commit ${shortCommit(revision)} is not in this clone, and could not be fetched`
     return isFirst
       ? warning(`${message}, ${unseen}`)
@@ -122,6 +135,6 @@ function toUndoing({ trouble }: Host, base: Base, { name, id, isFixed }: CommitN
     `${name} does not contain ${running}, so it would undo that deployment`,
     trouble === 'failed'
       ? `that deployment has failed; to replace it, ${command}`
-      : `pull or merge that commit; to undo it on purpose, ${command}`,
+      : `pull or merge that commit; to replace it on purpose, ${command}`,
   )
 }

@@ -18,7 +18,7 @@ export function withProofs(hosts: readonly Host[], passed: readonly Passed[]): r
     for (const { host: prover, unverified } of passed) {
       if (open.size === 0) break
       if (unverified === 'all') continue
-      for (const name of namesProvenBy(prover, host, open).filter(one => !unverified.includes(one))) {
+      for (const name of namesProvenBy(prover, host, open).filter(one => !isAmong(one, unverified))) {
         open.delete(name)
         proven.add(name)
       }
@@ -26,6 +26,10 @@ export function withProofs(hosts: readonly Host[], passed: readonly Passed[]): r
     return { ...host, changes: { ...host.changes, proven } }
   })
 }
+
+/** A tag is unverified if its service is. */
+const isAmong = (name: string, services: readonly string[]): boolean =>
+  services.some(service => name === service || name.endsWith(service.replace(/^service /, '.')))
 
 function namesProvenBy(prover: Host, host: Host, names: ReadonlySet<string>): readonly string[] {
   const { risks } = host.changes

@@ -68,6 +68,8 @@ export interface FileFacts {
   readonly changedPaths: readonly string[]
   /** Whether it has, or may have, files that neither its base nor the commit has. */
   readonly hasStrayFiles: boolean
+  /** Whether its `REVISION` is empty. */
+  readonly isCopying: boolean
   readonly drift: readonly DriftedFile[]
   readonly noManifest: NoManifest | undefined
 }
@@ -92,6 +94,11 @@ export interface Host extends HostStatus, FileFacts {
   readonly after: DeclaredNames
   /** Returns the position in the fleet's files for an origin in `before`. */
   readonly sourceOf: (origin: string) => string
+}
+
+export interface RunningService {
+  readonly name: string
+  readonly tags: readonly string[]
 }
 
 /** An instance in the catalog. */

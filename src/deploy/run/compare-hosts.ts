@@ -7,9 +7,9 @@ import { readBases } from '../git/history.js'
 import { isSurelyId } from '../git/revisions.js'
 import { noFiles, ownPrefix, treeOf, type HostFiles } from '../layout/host-files.js'
 import { Disk } from '../plan/drift.js'
+import { withRunning } from '../plan/running-risks.js'
 import type { DriftedFile, Host } from '../plan/types.js'
 import type { HostChanges } from '../stages/batches.js'
-import { serviceName } from '../stages/definitions.js'
 import { hostChanges } from '../stages/host-changes.js'
 import type { MachineFacts, Survey } from './survey.js'
 
@@ -101,8 +101,7 @@ function hostOf(
   const isCopying = hasManifest && disk.manifest.Revision === ''
   const strayChanges = isUnknown ? ['unknown files'] : stray.map(path => `stray file ${path}`)
   const isData = (path: string): boolean => comparison.dataPaths.some(one => path === one || path.startsWith(`${one}/`))
-  const { risks } = changes
-  const others = services.map(name => serviceName({ name })).filter(service => !risks.specific.has(service))
+  const risks = withRunning(changes.risks, services, comparison.before)
   return {
     ...status,
     name,
@@ -111,17 +110,14 @@ function hostOf(
     files: wanted,
     changedPaths: [...new Set([...comparison.changedPaths, ...differing])],
     hasStrayFiles: strayChanges.length > 0,
+    isCopying,
     drift,
     noManifest: hasManifest ? undefined : disk,
     changes: {
       ...changes,
       edits: [...changes.edits, ...strayChanges],
       changesData: changes.changesData || (status.isServer && (stray.some(isData) || drift.some(isAddedConfig))),
-      risks: {
-        ...risks,
-        services: new Set([...risks.services, ...others]),
-        general: [...strayChanges, ...risks.general],
-      },
+      risks: { ...risks, general: [...strayChanges, ...risks.general] },
     },
     definitions: comparison.difference.definitions,
     before: base === undefined && !hasManifest ? undefined : comparison.before,

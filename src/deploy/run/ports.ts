@@ -11,7 +11,7 @@ import type { Member, Portion } from '../plan/host-status.js'
 import type { Loss } from '../plan/losses.js'
 import type { Objection } from '../plan/objections.js'
 import type { HostPatterns } from '../plan/selection.js'
-import type { Host, LiveServices, NoManifest } from '../plan/types.js'
+import type { Host, LiveServices, NoManifest, RunningService } from '../plan/types.js'
 import type { Stages } from '../stages/batches.js'
 
 export interface DeployRequest extends GitContext, HostPatterns {
@@ -48,8 +48,8 @@ export interface Cluster {
    */
   statuses(hosts: readonly string[], awaited: readonly string[]): Promise<readonly Portion[]>
   manifest(host: string): Promise<Manifest | NoManifest>
-  /** The names of the services that the catalog has on a host. */
-  servicesOn(host: string): Promise<readonly string[]>
+  /** As the catalog has them. */
+  servicesOn(host: string): Promise<readonly RunningService[]>
   liveServices(services: ReadonlySet<string>): Promise<LiveServices>
   /** Waits briefly until an agent reports that its `REVISION` is empty. */
   untilCopyIsReported(host: string, commit: string): Promise<void>

@@ -31,6 +31,8 @@ export class DeploymentRecord {
   /** Those that have started, and those that remain. */
   stages: Stages = []
   losses: readonly Loss[] = []
+  /** The agents without a directory that are not running, and so miss the commit. */
+  absent: readonly string[] = []
   /** Only in a dry run. */
   comparisons: readonly HostComparison[] = []
   /** The hosts that a dry run expects to need a restart. */

@@ -48,9 +48,10 @@ export class Rollout {
     for (const host of hosts.filter(one => !isTouched(record.states.get(one))))
       record.states.set(host, skipped.includes(host) ? 'skipped' : 'pending')
     for (const { name } of leftAlone) record.states.set(name, 'no-directory')
+    record.absent = leftAlone.filter(({ isAlive }) => !isAlive).map(({ name }) => name)
     if (access.copy === undefined) assertSshNames(record.hostsIn('pending'))
     await deps.validate(survey)
-    for (const warning of commit.layout.roleWarnings(survey.known)) reporter.object(warning)
+    for (const warning of commit.layout.warnings(survey.known)) reporter.object(warning)
     for (const line of leftAloneLines(survey, deps)) reporter.note(line)
     return new Rollout(await compareHosts(commit, survey, deps.checkout), survey, deps)
   }

@@ -8,7 +8,7 @@ import { matchesHost } from '../layout/layout.js'
 import { Disk } from '../plan/drift.js'
 import { hasFailed, hostStatus, isAlive, unknownStatus, type Member } from '../plan/host-status.js'
 import { selectHosts, type HostPatterns, type OtherAgent, type Selection } from '../plan/selection.js'
-import type { HostStatus, NoManifest } from '../plan/types.js'
+import type { HostStatus, NoManifest, RunningService } from '../plan/types.js'
 import type { Cluster } from './ports.js'
 
 const parallelReads = 16
@@ -18,7 +18,7 @@ export interface MachineFacts {
   readonly status: HostStatus
   readonly disk: Disk | NoManifest
   /** In the catalog, wherever they are declared. */
-  readonly services: readonly string[]
+  readonly services: readonly RunningService[]
 }
 
 export interface Survey {
@@ -45,8 +45,9 @@ const down: NoManifest = { cause: 'down', reason: 'its agent does not report' }
 /** @param cluster undefined if it cannot be read */
 export async function surveyFleet(cluster: Cluster | undefined, deps: SurveyDeps): Promise<Survey> {
   const { commit, patterns, report } = deps
-  const { hostDirectories: directories, file } = commit.layout
-  const all = cluster === undefined ? directories.map(unknownMachine) : await readMachines(cluster, deps)
+  const { hostDirectories, file } = commit.layout
+  const all = cluster === undefined ? hostDirectories.map(unknownMachine) : await readMachines(cluster, deps)
+  const directories = all.slice(0, hostDirectories.length).map(({ name }) => name)
   const commits = await commitsOf(
     commit,
     { all: all.flatMap(revisionsOf), required: all.filter(one => !isSkipped(one.name, patterns)).flatMap(revisionsOf) },
@@ -70,6 +71,7 @@ export async function readDisk(cluster: Cluster, host: string): Promise<Disk | N
   return { cause: 'not-loaded', reason: 'the agent has no config directory that ends in hosts/NAME' }
 }
 
+/** Those with a directory come first. */
 async function readMachines(cluster: Cluster, deps: SurveyDeps): Promise<readonly MachineFacts[]> {
   const { commit, patterns, expected = (_, status) => status } = deps
   const { hostDirectories: directories, file } = commit.layout
@@ -88,9 +90,12 @@ async function readMachines(cluster: Cluster, deps: SurveyDeps): Promise<readonl
     })),
   )
   return mapConcurrently(statuses, parallelReads, async ({ name, status }) => {
-    const disk = status.isAlive && status.absence === undefined ? await readDisk(cluster, name) : down
+    const disk =
+      status.isAlive && status.absence === undefined
+        ? await readDisk(cluster, members.get(name.toLowerCase())?.Name ?? name)
+        : down
     // The copy must spell the directory as the agent does.
-    const spelled = disk instanceof Disk && !directories.includes(name) ? disk.manifest.Host : name
+    const spelled = disk instanceof Disk ? disk.manifest.Host : name
     return { name: sameName(spelled, name) ? spelled : name, status, disk, services: [] }
   })
 }

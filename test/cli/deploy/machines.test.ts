@@ -95,6 +95,27 @@ t.test('a file concerns each service of a host, until a host of that service has
   t.equal(await stages(), 'c abd')
 })
 
+t.test('only a host that has a tag from a check proves a change for that tag', async t => {
+  const db = (interval: string) => ({
+    service: { name: 'db', tags: ['v1'], tags_from_checks: { replica: { tcp: '127.0.0.1:1', interval } } },
+  })
+  const { workspace, stages, responses } = await deployed(t, { 'deploy.json5': {}, 'common/db.json': db('1s') })
+  for (const [host, Tags] of Object.entries({ a: [], b: ['replica', 'v1'], c: ['replica', 'v1'] }))
+    responses[`GET /v1/catalog/node-services/${host}`] = { body: { Services: [{ Service: 'db', Tags }] } }
+  await workspace.commit({ 'common/db.json': db('2s') })
+  t.equal(await stages(), 'a b c')
+  await workspace.commit({ 'common/db.json': db('1s'), 'common/replica.sh': '' })
+  t.equal(await stages(), 'a b c')
+  for (const host of 'bc')
+    responses[`GET /v1/catalog/node-services/${host}`] = { body: { Services: [{ Service: 'db', Tags: ['v1'] }] } }
+  t.equal(await stages(), 'a bc', 'a written tag needs no proof of its own')
+})
+
+t.test('a directory reaches its host in the spelling of the agent', async t => {
+  const { workspace } = await deployed(t, { 'common/empty.json': {}, 'hosts/A/web.json': web(1) }, ['a'])
+  t.equal(workspace.read('machines/a/hosts/a/web.json'), JSON.stringify(web(1)))
+})
+
 t.test('a host whose directory is gone gets common alone', async t => {
   const { workspace, deploy } = await deployed(t, threeHosts, ['a', 'b', 'c', 'extra'])
   await workspace.commit({ 'hosts/c/web.json': undefined })

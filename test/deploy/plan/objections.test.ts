@@ -3,6 +3,7 @@ import { basesOf } from '../../../src/deploy/plan/history.js'
 import type { Host } from '../../../src/deploy/plan/types.js'
 import { base, decide, type Situation } from './support.js'
 
+const missing = { base: 'missing', isBeforeIncomplete: true } as const
 const diverged = { base: { ...base, isContained: false } }
 
 t.test('a host that cannot be deployed to safely stops the deployment, unless the user has named it', async t => {
@@ -26,8 +27,10 @@ t.test('a host that cannot be deployed to safely stops the deployment, unless th
       {},
       /^warning s: the revision "--all" is no commit ID/,
     ],
-    [{ base: 'missing' }, {}, /^error s: the running commit a{10} is not in this clone/],
-    [{ base: 'missing' }, { first: ['s'] }, /^warning s: the running commit/],
+    [missing, {}, /^error s: the running commit a{10} is not in this clone/],
+    [missing, { first: ['s'] }, /^warning s: the running commit/],
+    [{ base: 'missing' }, {}, /^$/],
+    [{ isCopying: true }, {}, /^warning s: the last copy has not ended/],
     [diverged, {}, /^error s: HEAD does not contain/],
     [diverged, { first: ['s'] }, /^error s: HEAD does not contain/],
     [diverged, { commit: { name: 'main', id: 'c', isFixed: false } }, /^error s: main does not contain/],
@@ -71,7 +74,7 @@ t.test('the hint of an objection gives the way to go on', async t => {
     [{ absence: 'it is down' }, {}, /-skip=NAME.*-first=NAME/],
     [{ absence: 'it is down' }, { first: ['s'] }, /^start the agent/],
     [{}, { skipped: ['s'] }, /deploy to this server too, or stop it$/],
-    [{ base: 'missing' }, {}, /must push it/],
+    [missing, {}, /must push it/],
     [diverged, {}, /^pull or merge that commit/],
     [{ ...diverged, trouble: 'failed' }, {}, /^that deployment has failed/],
     [{}, { allowedRemovals: ['web'] }, /TAG\.SERVICE/],

@@ -85,6 +85,7 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
     changedPaths: [],
     // So that no host proves anything for another.
     hasStrayFiles: true,
+    isCopying: false,
     drift: [],
     noManifest: undefined,
     target: undefined,
