@@ -177,7 +177,7 @@ function leftAloneLines({ selection: { leftAlone } }: Survey, { commit, access }
   const reasonForAlive =
     commit.layout.file === undefined
       ? 'the commit has no file in hosts/NAME for them'
-      : `their agents do not load ${access.target}`
+      : `their agents do not load ${access.target} (see -deploy-dir), or are too old to report it and need a directory in hosts`
   const groups = [
     [reasonForAlive, leftAlone.filter(({ isAlive }) => isAlive)],
     ['their agents are not running', leftAlone.filter(({ isAlive }) => !isAlive)],
