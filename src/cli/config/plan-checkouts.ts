@@ -24,6 +24,7 @@ import {
 import { MusterError } from '../../lib/errors.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { hasWildcard } from '../../lib/text/wildcard.js'
 import type { Io } from '../output/io.js'
 import { allDiagnostics } from './all-diagnostics.js'
 import type { ChangeReport } from './changes.js'
@@ -78,6 +79,11 @@ interface Plans extends Readonly<Record<'ofLayout' | 'ofOld' | 'ofNew', readonly
 async function plansOfFleet(oldPath: string, newPath: string, flags: ParsedFlags, io: Io): Promise<Plans> {
   if (tryStat(oldPath)?.isDirectory() !== true) throw new MusterError('USAGE', `there is no directory ${oldPath}`)
   const { comparisons, diagnostics } = await compareFleets(oldPath, newPath, expansionOf(flags, io))
+  const pattern = comparisons.find(({ host }) => hasWildcard(host))?.host
+  if (pattern !== undefined && flagIsSet(flags, 'stages'))
+    throw new MusterError('USAGE', `-stages cannot know the hosts that match ${JSON.stringify(pattern)}`, {
+      hint: '"muster deploy -dry-run" asks the cluster, and prints the stages',
+    })
   const ofOld = mergeDiagnostics(comparisons.map(one => ({ own: one.host, diagnostics: one.oldDiagnostics })))
   return { plans: comparisons, ofLayout: [], ofOld, ofNew: diagnostics }
 }

@@ -13,7 +13,7 @@ import type { Stages } from '../stages/batches.js'
 import { compareHosts, type ComparedHost } from './compare-hosts.js'
 import type { Cluster, DeployDeps, Lock } from './ports.js'
 import { isTouched, type DeploymentRecord, type Outcome } from './record.js'
-import { copyStage, verifyStage, type StageDeps } from './stage.js'
+import { copyStage, startAbsent, verifyStage, type StageDeps } from './stage.js'
 import { surveyFleet, type Survey } from './survey.js'
 
 /** A copy may take this long, or as long as `-wait` if that is longer. */
@@ -100,7 +100,10 @@ export class Rollout {
       this.#announce(started, stages)
       const stage = this.#named(stages[0] ?? [])
       reporter.step(`Stage ${started + 1} of ${record.stages.length}`)
-      const passed = (await lock.whileConfirmed(() => copyStage(stage, deps))) ?? (await verifyStage(stage, deps))
+      const passed =
+        (await lock.whileConfirmed(() => copyStage(stage, deps)))
+        ?? (await startAbsent(stage, deps))
+        ?? (await verifyStage(stage, deps))
       if (typeof passed === 'string') return passed
       done.push(...passed)
       const isProven = passed.every(({ unverified }) => unverified.length === 0)

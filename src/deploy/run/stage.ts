@@ -139,6 +139,12 @@ function fail(portion: Portion, { record, reporter }: StageDeps): 'failed' {
   return 'failed'
 }
 
+/** Starts the agents that are down, since the commit may be what lets them run. Resolves with undefined on success. */
+export function startAbsent(stage: readonly ComparedHost[], deps: VerifyDeps): Promise<'failed' | undefined> {
+  const absent = stage.filter(({ host }) => deps.request.restarts && host.absence !== undefined)
+  return restart(absent, deps)
+}
+
 /** Each server must pass before the next one restarts. */
 async function restartAll(hosts: readonly ComparedHost[], deps: VerifyDeps): Promise<Stop | undefined> {
   for (const server of hosts.filter(({ host }) => host.isServer)) {
@@ -153,6 +159,7 @@ async function restartAll(hosts: readonly ComparedHost[], deps: VerifyDeps): Pro
 }
 
 async function restart(hosts: readonly ComparedHost[], deps: VerifyDeps): Promise<'failed' | undefined> {
+  if (hosts.length === 0) return undefined
   // The restarted agent may be the one that renews the lock, so the lock is confirmed only before.
   await deps.lock.whileConfirmed(() => Promise.resolve())
   return forEachHost(hosts, 'restart', deps, async compared => {

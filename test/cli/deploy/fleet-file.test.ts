@@ -148,4 +148,6 @@ t.test('plan covers each host directory and each role', async t => {
       /^On db1, s1, web-\*:\n\+ service ssh .*On web-\*:\n- service web +\S+old\/roles\/web\/web.json:1\n.*Service web loses all/s,
     ],
   )
+  const stages = await commandLine(['plan', '-stages', workspace.path('old'), workspace.path('new')])
+  t.match(stages, { code: 1, err: /cannot know the hosts that match "web-\*"/ })
 })
