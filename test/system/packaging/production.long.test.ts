@@ -98,7 +98,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
       return at(0).sh(`cd /root/fleet && muster deploy -wait=${wait} 2>&1`)
     }
     const revert = () => admin('cd /root/fleet && git revert --no-edit HEAD && muster deploy')
-    const rejected = /client1.*check "service:haproxy" now has a warning/
+    const rejected = /Unmet +client1: check "service:haproxy" .*now has a warning/
     for (const edit of [': >', `echo '# {{ "nothing" }}' >`, `sed -i 's/in .Tags "lb"/in .Tags "bl"/'`]) {
       t.match(await deployEdit(edit, '20s'), { code: 2, out: rejected }, edit)
       await revert()
@@ -109,7 +109,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
 
     // HAProxy accepts this file, so only a request shows the harm.
     const misrouted = await deployEdit("sed -i 's/use_backend service_/use_backend other_/'", '20s')
-    t.match(misrouted, { code: 2, out: /client1.*check "service:haproxy" (failed|has stopped)/ })
+    t.match(misrouted, { code: 2, out: /Unmet +client1: check "service:haproxy" .*(failed|has stopped)/ })
     await revert()
     t.notMatch(await takeFailures(client), 'DNS')
   })
@@ -190,6 +190,8 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await routesToServers('del')
   at(0).write('/root/repository', repository)
   await admin('cd /root && base64 -d repository > fleet.bundle && git clone fleet.bundle fleet')
+  // The snapshot was saved during the deployment that scheduled it, so it has the lock of that deployment.
+  await admin('muster lock -timeout=2m muster/deploy true')
   await deployToNewMachines([...fleet, later])
   await isHealthy('the restore')
 
