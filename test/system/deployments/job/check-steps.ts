@@ -1,12 +1,14 @@
 import fs from 'node:fs'
 import type { Test } from 'tap'
 import { until } from '../../../support/until.js'
+import { editByHand } from './disks.js'
+import { filesOn } from './files.js'
 import { Fleet } from './fleet.js'
-import { harmsOf, initialConditions, instancesOf, servedNames, type Deployed } from './health.js'
+import { harmsOf, initialConditions, instancesOf, presentHosts, servedNames, type Deployed } from './health.js'
 import { Job } from './job.js'
 import { Lookups } from './lookups.js'
 import { assertSettled } from './oracle.js'
-import { hosts, type Host } from './repository.js'
+import { spare, type Host, type Repository } from './repository.js'
 import { Runs } from './runs.js'
 import type { Step } from './steps.js'
 
@@ -48,10 +50,8 @@ class Run {
     this.#runs = new Runs({
       fleet,
       job,
-      prepare: async (...targets) => {
-        await this.#lookUpUntil(targets)
-        fleet.reporting = [this.#runs.deployed, ...targets].flatMap(instancesOf)
-      },
+      prepare: (...targets) => this.#prepare(targets),
+      restart: (host, onStarted) => this.#restart(host, onStarted),
       report: (summary, output, violations) => {
         this.#jobOutput = output
         this.#log(`  ${summary}`)
@@ -69,6 +69,18 @@ class Run {
         const allowed = step.hasTrailers ? this.#runs.namesAtRisk(step.repository, this.#conditions) : []
         return this.#job.commit(step.repository, step.title, allowed)
       }
+      case 'squash':
+        return this.#job.squash(step.count)
+      case 'hand edit':
+        for (const host of step.hosts) await this.#editByHand(host, step.repository)
+        break
+      case 'departure':
+        await this.#lookUpUntil([{ ...this.#runs.deployed, [spare]: [] }], step.conditions)
+        await this.#fleet.destroy(spare, step.signal)
+        this.#runs.forget(spare)
+        this.#conditions = step.conditions
+        await this.#fleet.apply(step.conditions)
+        break
       case 'job':
         await this.#runs.execute(step, this.#conditions)
         break
@@ -78,8 +90,7 @@ class Run {
         await this.#fleet.apply(step.conditions)
         break
       case 'restart':
-        await this.#lookUpUntil([this.#runs.deployed], this.#conditions, step.host)
-        await this.#fleet.restart(step.host)
+        await this.#restart(step.host)
     }
     const { deployed } = this.#runs
     await until('the fleet matches the model', () =>
@@ -88,7 +99,7 @@ class Run {
     await this.#lookUpUntil([deployed])
     const failures = this.#lookups.takeFailures()
     if (failures.length > 0) await this.report([`lookups have failed: ${failures.join(', ')}`])
-    const isEverywhere = hosts.every(host => deployed[host] === this.#job.head.repository)
+    const isEverywhere = presentHosts(this.#conditions).every(host => deployed[host] === this.#job.head.repository)
     if (isEverywhere && harmsOf(deployed, this.#conditions).length === 0) this.#passedId = this.#job.head.id
   }
 
@@ -104,13 +115,33 @@ class Run {
     this.#jobOutput = ''
   }
 
+  async #prepare(targets: readonly Deployed[]): Promise<void> {
+    await this.#lookUpUntil(targets)
+    this.#fleet.reporting = [this.#runs.deployed, ...targets].flatMap(instancesOf)
+  }
+
+  #restart(host: Host, onStarted?: () => void): Promise<void> {
+    return this.#lookups.without(host, async () => {
+      await this.#fleet.restart(host)
+      onStarted?.()
+      await this.#fleet.ready(host)
+    })
+  }
+
+  async #editByHand(host: Host, repository: Repository): Promise<void> {
+    const fleet = this.#fleet
+    await this.#prepare([{ ...this.#runs.deployed, [host]: repository }])
+    this.#runs.editedByHand(host, repository)
+    editByHand(fleet.targetOn(host), filesOn(host, repository, fleet.addresses))
+  }
+
   #log(text: string): void {
     this.history.push(text)
     if (process.env.DEPLOY_LOG !== undefined) fs.appendFileSync(process.env.DEPLOY_LOG, `${text}\n`)
   }
 
   /** Looks up the names that have a healthy instance both now and in the given states. */
-  #lookUpUntil(states: readonly Deployed[], conditions = this.#conditions, restarting?: Host): Promise<void> {
+  #lookUpUntil(states: readonly Deployed[], conditions = this.#conditions): Promise<void> {
     const later = [...states, ...this.#runs.lingering(conditions)].map(deployed => servedNames(deployed, conditions))
     // In a failover, the old primary may lose its tag before the new one has it.
     const isFailover = conditions.primary !== this.#conditions.primary
@@ -119,7 +150,7 @@ class Run {
     )
     return this.#lookups.select(
       names,
-      hosts.filter(host => host !== restarting),
+      presentHosts(this.#conditions).filter(host => !conditions.absent.includes(host)),
     )
   }
 }

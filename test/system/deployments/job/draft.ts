@@ -1,16 +1,21 @@
 import {
   agentServices,
   aliasTarget,
+  checksIn,
   externalServices,
-  hosts,
+  hasFleetFile,
   networkKinds,
   ofType,
+  permanentHosts,
   portsOf,
+  roles,
   server,
   type Check,
   type CheckKind,
   type Definition,
   type Directory,
+  type Document,
+  type FleetFile,
   type Key,
   type Repository,
   type Service,
@@ -45,7 +50,12 @@ export class Choices {
 }
 
 export const fileNames = ['a.json5', 'b.json5', 'c.json']
-const directories: readonly Directory[] = ['common', ...hosts]
+
+/** Each role always has a permanent host. The roles may overlap. */
+const rolePatterns = {
+  front: [['client*'], ['client1', 'client3'], ['*1'], ['*']],
+  back: [['server*'], ['client2', 'server1'], ['client2', 'client3']],
+} as const
 
 /** A copy of a repository that an edit changes, and the random parts that it can add. */
 export class Draft {
@@ -82,13 +92,10 @@ export class Draft {
 
   /** Picks a script, and returns it from every check that runs it. */
   scripts(accepts: (check: Check) => boolean) {
-    const scripts = [
-      ...ofType(this.definitions, 'service').flatMap(({ checks, tagCheck }) => [
-        ...checks,
-        ...(tagCheck ? [tagCheck] : []),
-      ]),
-      ...ofType(this.definitions, 'node check').map(({ check }) => check),
-    ].flatMap(check => (check.script !== undefined && accepts(check) ? check.script : []))
+    const scripts = checksIn(this.definitions)
+      .filter(accepts)
+      .map(({ script }) => script)
+      .filter(script => script !== undefined)
     const { name } = this.choices.pick(scripts)
     return scripts.filter(script => script.name === name)
   }
@@ -99,8 +106,9 @@ export class Draft {
 
   /** Adds a definition to its directory. If that is a host's, another host may get a copy. Returns all copies. */
   add<One extends Definition>(definition: One): One[] {
-    const other = this.choices.pick(hosts)
-    const isCopied = !['common', other].includes(definition.directory) && this.choices.chance(0.6)
+    const other = this.choices.pick(permanentHosts)
+    const isOnOneHost = permanentHosts.some(host => host === definition.directory)
+    const isCopied = isOnOneHost && other !== definition.directory && this.choices.chance(0.6)
     const copies = isCopied ? [definition, { ...structuredClone(definition), directory: other }] : [definition]
     this.definitions.push(...copies)
     return copies
@@ -111,6 +119,7 @@ export class Draft {
   }
 
   location(): Pick<Definition, 'directory' | 'file'> {
+    const directories: Directory[] = ['common', ...permanentHosts, ...(hasFleetFile(this.definitions) ? roles : [])]
     return { directory: this.choices.pick(directories), file: this.choices.pick(fileNames) }
   }
 
@@ -157,7 +166,9 @@ export class Draft {
       kind,
       target,
       ...(target !== 'primary' && choices.chance(0.3) && { id: name }),
-      ...(kind === 'script' && { script: { name, isShared: choices.chance(0.5), version: 0, isBroken: false } }),
+      ...(kind === 'script' && {
+        script: { name, isShared: choices.chance(0.5), hasHelper: choices.chance(0.4), version: 0 },
+      }),
       options: choices.pick<Check['options']>(options[target]),
     }
   }
@@ -201,6 +212,17 @@ export class Draft {
     ])
     const name = this.unusedName(['notify', 'audit'])
     return { type: 'watch', name, ...this.location(), query, handler: choices.pick(['script', 'http']), version: 0 }
+  }
+
+  newDocument(): Document {
+    const name = this.unusedName(['README.md', 'old.jsn', 'tools/package.json'])
+    const version = this.choices.serial()
+    return { type: 'document', name, ...this.location(), file: name, version, isExecutable: this.choices.chance(0.3) }
+  }
+
+  newFleetFile(): FleetFile {
+    const patterns = { front: this.choices.pick(rolePatterns.front), back: this.choices.pick(rolePatterns.back) }
+    return { type: 'fleet file', name: 'deploy.json5', directory: 'common', file: '', roles: patterns }
   }
 
   newKey(): Key {

@@ -1,15 +1,21 @@
-import { harmfulEdits, harmlessEdits } from './edits.js'
-import { hosts } from './repository.js'
+import { handEdits, harmfulEdits, harmlessEdits } from './edits.js'
+import { spare } from './repository.js'
 import { Scenario, type EditName, type Mishap, type Step } from './steps.js'
 
-function drawMishap({ choices }: Scenario, isHarmDeployed: boolean): Mishap {
-  const connection = choices.pick([1, 1, 2, 2, 3, 4, 5, 6])
+function drawMishap({ choices, hosts }: Scenario, isHarmDeployed: boolean): Mishap {
+  const connection = choices.pick([1, 2, 2, 3, 3, 4, 5, 6, 8, 9])
   // Skipping the harmed host would let the harm reach another one.
   const skips = isHarmDeployed ? [] : hosts.map(host => ({ kind: 'skip', host }) as const)
   return choices.pick<Mishap>([
     { kind: 'stale' },
     { kind: 'diverged' },
     { kind: 'second run' },
+    { kind: 'dry run' },
+    { kind: 'no flags' },
+    // The second connection has the files of the first stage.
+    ...[2, 2, connection].map(
+      slow => ({ kind: 'slow copy', connection: slow, bytes: choices.pick([0, 150, 400, 900]) }) as const,
+    ),
     ...(['SIGINT', 'SIGTERM'] as const).map(signal => ({ kind: 'interrupt', signal, connection }) as const),
     { kind: 'failed copy', connection },
     { kind: 'failed copy', connection },
@@ -25,7 +31,9 @@ export function drawSteps(seed: number, commits: number, pattern = /./): readonl
   const harmless = namesIn(harmlessEdits)
   const harmful = namesIn(harmfulEdits)
   const aboutNames = harmless.filter(name =>
-    /^(?:misspell|remove a (?:service|tag)|remove an inst|move a tag)/.test(name),
+    /^(?:misspell|remove a (?:service|tag)|remove an inst|move a tag|delete a config|empty the dir|change a setting that)/.test(
+      name,
+    ),
   )
   const mayHaveMishap = (isHarmDeployed: boolean): void => {
     if (choices.chance(0.35)) scenario.planMishap(drawMishap(scenario, isHarmDeployed), choices.chance(0.5))
@@ -59,8 +67,26 @@ export function drawSteps(seed: number, commits: number, pattern = /./): readonl
     if (choices.chance(0.55) && scenario.deployHarmless(harmless, choices.pick([1, 1, 2, 3]))) return true
     return drawHarm() || scenario.deployHarmless(harmless)
   }
+  const drawHandEdit = (): void => {
+    if (!scenario.editByHand(handEdits.filter(name => pattern.test(name)))) return
+    scenario.planMishap({ kind: choices.pick(['no flags', 'no flags', 'no flags', 'dry run']) }, choices.chance(0.3))
+    // Otherwise, the next commit meets the drift.
+    const next = choices.pick(['commit it', 'run the job', 'go on', 'go on'])
+    if (next === 'commit it') scenario.deployHandEdit()
+    if (next === 'run the job') scenario.runJob()
+  }
+  const drawFleetEvent = (): void => {
+    const hasSpare = scenario.hosts.includes(spare)
+    if (choices.chance(0.06)) {
+      mayHaveMishap(false)
+      scenario.deploySquash()
+    } else if (choices.chance(0.18)) drawHandEdit()
+    else if (hasSpare && choices.chance(0.15)) scenario.removeSpare(choices.pick(['SIGTERM', 'SIGTERM', 'SIGKILL']))
+    else if (!hasSpare && choices.chance(0.15)) scenario.addSpare()
+  }
   while (steps.filter(({ type }) => type === 'commit').length <= commits || !scenario.isFinished) {
     while (scenario.isFinished && choices.chance(0.55)) scenario.drawEvent()
+    if (scenario.isFinished) drawFleetEvent()
     if (!drawChange()) throw new Error(`no edit that matches ${pattern} applies to the repository`)
   }
   return steps

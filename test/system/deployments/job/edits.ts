@@ -8,13 +8,20 @@ import {
   aliasTarget,
   checkId,
   closedPort,
-  hosts,
+  hasFleetFile,
   hostsOf,
+  isRole,
   networkKinds,
   ofType,
+  pathOf,
+  permanentHosts,
+  placeholderOf,
   portsOf,
+  restartSetting,
+  roles,
   server,
   type Check,
+  type Definition,
   type Repository,
   type Service,
   type Template,
@@ -54,8 +61,28 @@ function assign<Target extends object>(targets: readonly Target[], change: Parti
 }
 
 function freeHost(draft: Draft, { name }: Service) {
-  const used = draft.definitions.filter(one => one.name === name).flatMap(hostsOf)
-  return draft.choices.pick(hosts.filter(host => !used.includes(host)))
+  const used = draft.definitions
+    .filter(one => one.name === name)
+    .flatMap(one => hostsOf(one.directory, draft.definitions))
+  return draft.choices.pick(permanentHosts.filter(host => !used.includes(host)))
+}
+
+function changeSetting(draft: Draft, name: string): void {
+  const version = draft.choices.serial()
+  const copies = ofType(draft.definitions, 'settings').filter(one => one.name === name)
+  if (copies.length > 0) assign(copies, { version })
+  else draft.add({ type: 'settings', name, directory: draft.location().directory, file: `${name}.json5`, version })
+}
+
+/** Adds a definition, or removes it if it exists. */
+function toggle(draft: Draft, definition: Definition): void {
+  const existing = draft.definitions.filter(({ name }) => name === definition.name)
+  if (existing.length > 0) draft.remove(existing)
+  else draft.definitions.push(definition)
+}
+
+function breakScript(draft: Draft, accepts: (check: Check) => boolean): void {
+  assign(draft.scripts(accepts), { defect: 'typo' })
 }
 
 export const harmlessEdits = {
@@ -98,8 +125,9 @@ export const harmlessEdits = {
   'move a service into or out of common': draft => {
     const copies = draft.copies('service', onAgent)
     const service = draft.choices.pick(copies)
-    const omitted = draft.choices.pick([...hosts, undefined])
-    const directories = service.directory === 'common' ? hosts.filter(host => host !== omitted) : ['common' as const]
+    const omitted = draft.choices.pick([...permanentHosts, undefined])
+    const directories =
+      service.directory === 'common' ? permanentHosts.filter(host => host !== omitted) : ['common' as const]
     draft.remove(copies)
     draft.definitions.push(...directories.map(directory => ({ ...structuredClone(service), directory })))
   },
@@ -184,13 +212,80 @@ export const harmlessEdits = {
     addCheck(draft, { ...check, options: { ...check.options, status: 'passing' } }, services)
   },
   'change a setting': draft => {
-    const name = draft.choices.pick(['node-meta', 'dns-ttl'])
-    const version = draft.choices.serial()
-    const copies = ofType(draft.definitions, 'settings').filter(one => one.name === name)
-    if (copies.length > 0) assign(copies, { version })
-    else draft.add({ type: 'settings', name, directory: draft.location().directory, file: `${name}.json5`, version })
+    changeSetting(draft, draft.choices.pick(['node-meta', 'dns-ttl']))
+  },
+  'change a setting that needs a restart': draft => {
+    changeSetting(draft, restartSetting)
+  },
+  'remove a setting': draft => {
+    draft.remove(draft.copies('settings'))
+  },
+  'delete a config file': draft => {
+    const { directory, file } = draft.choices.pick(draft.copies(draft.choices.pick(['service', 'template', 'watch'])))
+    const removed = draft.definitions.filter(one => one.directory === directory && one.file === file)
+    if (removed.some(({ name }) => name === aliasTarget)) throw new NoChoice()
+    draft.remove(removed)
+  },
+  'add a document': draft => draft.add(draft.newDocument()),
+  'edit a document': draft => {
+    assign(draft.copies('document'), { version: draft.choices.serial() })
+  },
+  'change the mode of a document': draft => {
+    for (const document of draft.copies('document')) document.isExecutable = !document.isExecutable
+  },
+  'remove a document': draft => {
+    draft.remove(draft.copies('document'))
+  },
+  'add or remove a placeholder': draft => {
+    toggle(draft, placeholderOf(draft.choices.pick(permanentHosts)))
+  },
+  'empty the directory of a host': draft => {
+    const host = draft.choices.pick(['client1', 'client2'])
+    draft.remove(draft.definitions.filter(({ directory }) => directory === host))
+  },
+  'add or remove a link': draft => {
+    const { directory, file } = draft.choices.pick(ofType(draft.definitions, 'service'))
+    const own = `${pathOf(directory)}/${isRole(directory) ? `${directory}-` : ''}${file}`
+    const path = draft.choices.pick([own, own, pathOf(directory), 'common/scripts'])
+    toggle(draft, { type: 'link', name: `link ${path}`, directory: 'common', file: '', path })
+  },
+  'add deploy.json5, or change its roles': draft => {
+    draft.remove(ofType(draft.definitions, 'fleet file'))
+    draft.definitions.push(draft.newFleetFile())
+  },
+  'replace the roles by copies': draft => {
+    const { definitions } = draft
+    if (!hasFleetFile(definitions) || draft.choices.chance(0.5)) throw new NoChoice()
+    draft.definitions = definitions.flatMap(one => {
+      if (one.type === 'fleet file') return []
+      if (!isRole(one.directory)) return [one]
+      const members = permanentHosts.filter(host => hostsOf(one.directory, definitions).includes(host))
+      return members.map(directory => ({ ...structuredClone(one), directory }))
+    })
+  },
+  'move a definition into a role': draft => {
+    const copies = draft.copies(draft.choices.pick(['service', 'service', 'node check', 'template', 'watch']))
+    const moved = draft.choices.pick(copies.filter(one => one.type !== 'service' || onAgent(one)))
+    draft.remove(copies)
+    draft.definitions.push({ ...moved, directory: draft.choices.pick(roles) })
   },
 } satisfies Record<string, Edit>
+
+/** What an operator also does on a machine. */
+export const handEdits: readonly (keyof typeof harmlessEdits)[] = [
+  'add a service',
+  'add a node check',
+  'add a document',
+  'change the port of a service',
+  'edit a check',
+  'edit a script',
+  'edit a template or a watch',
+  'edit a document',
+  'change a setting',
+  'change the mode of a document',
+  'remove a document',
+  'delete a config file',
+]
 
 const templateDefect = (draft: Draft, { hasCheck }: Template): NonNullable<Template['defect']> =>
   draft.choices.pick(['failing command', 'missing key', hasCheck ? 'rejected output' : 'syntax error'])
@@ -208,9 +303,12 @@ export const harmfulEdits = {
     )
   },
   'break a script': draft => {
+    breakScript(draft, check => !isTagCheck(check))
+  },
+  'make a script unusable': draft => {
     assign(
-      draft.scripts(check => !isTagCheck(check)),
-      { isBroken: true },
+      draft.scripts(() => true),
+      { defect: draft.choices.pick(['no executable bit', 'no executable bit', 'CRLF', 'no file']) },
     )
   },
   'give a service a wrong port': draft => {
@@ -236,7 +334,7 @@ export const harmfulEdits = {
     )
   },
   'break the script of a tag check': draft => {
-    assign(draft.scripts(isTagCheck), { isBroken: true })
+    breakScript(draft, isTagCheck)
   },
   'add a node check that fails': draft => {
     const nodeCheck = draft.newNodeCheck()
@@ -266,8 +364,15 @@ export const harmfulEdits = {
     assign(draft.services(isExternal), { port: closedPort })
   },
   'add a bad file': draft => {
-    const defect = draft.choices.pick(['invalid', 'not read', 'needs a restart', 'conflicts with a local file'])
-    draft.add({ type: 'bad file', name: defect, ...draft.location(), defect })
+    const defect = draft.choices.pick([
+      'invalid',
+      'dangling link',
+      'path of a common file',
+      'conflicts with a local file',
+    ])
+    const location = draft.location()
+    if (defect === 'path of a common file' && !isRole(location.directory)) throw new NoChoice()
+    draft.add({ type: 'bad file', name: defect, ...location, defect })
   },
 } satisfies Record<string, Edit>
 
@@ -282,17 +387,19 @@ export function firstRepository(draft: Draft): Repository {
   }
   const worker = service('worker', 'client2', [draft.ttlCheck('service:worker')])
   const key = draft.newKey()
+  const withRoles = [draft.newFleetFile(), { ...worker, directory: 'back' } as const]
+  const withoutRoles = [worker, { ...structuredClone(worker), directory: server } as const]
   return [
     service(aliasTarget, 'common', [draft.check('tcp')]),
     { ...service('web', 'common', [draft.check('http'), draft.check('script', 'stable')]), tags: ['blue'] },
     { ...db, tags: ['main'] },
     { ...structuredClone(db), directory: 'client2' },
-    worker,
-    { ...structuredClone(worker), directory: server },
+    ...(draft.choices.chance(0.6) ? withRoles : withoutRoles),
     service('cart', 'client1', [draft.check('script'), draft.check('alias')]),
     draft.newExternalService(),
     key,
     { ...draft.newTemplate(key.name), hasSource: false, hasCheck: true, hasWait: true },
     draft.newWatch(),
+    draft.newDocument(),
   ]
 }

@@ -1,17 +1,24 @@
 /** Turns the model of a repository into its files. */
+import type { File, Files } from './disks.js'
 import {
   aliasTarget,
   closedPort,
   externalNode,
-  hosts,
+  hostsOf,
+  isRole,
   localService,
   ofType,
+  pathOf,
+  restartSetting,
+  roles,
   stablePort,
   type BadFile,
   type Check,
   type Directory,
+  type Host,
   type Key,
   type Repository,
+  type Script,
   type Service,
   type Template,
   type Watch,
@@ -30,44 +37,57 @@ export interface Addresses {
 export const machineRoot = '/proc/self/cwd'
 export const deployDirectory = 'etc/muster-deploy'
 
-const pathOf = (directory: Directory): string => (directory === 'common' ? directory : `hosts/${directory}`)
-
-const badFiles: Readonly<Record<BadFile['defect'], readonly [name: string, content: object]>> = {
+const badFiles: Readonly<Record<BadFile['defect'], readonly [name: string, content: object] | undefined>> = {
   'invalid': ['typo.json5', { service: { name: 'typo', prot: 80 } }],
-  'not read': ['unread.jsn', { service: { name: 'unread' } }],
-  'needs a restart': ['proxy.json5', { enable_proxy_for_checks: true }],
+  'dangling link': undefined,
+  'path of a common file': ['agent.json5', {}],
   'conflicts with a local file': ['conflict.json5', { service: { name: localService, port: 873 } }],
 }
 
-/** Returns the contents by path. */
-export function filesOf(repository: Repository, addresses: Addresses): ReadonlyMap<string, string> {
+/** Returns the files of a commit, before any is replaced by a link. */
+export function filesOf(repository: Repository, addresses: Addresses): Files {
   return new Tree(addresses).write(repository)
 }
 
+/** Returns the files that a host gets. */
+export function filesOn(host: Host, repository: Repository, addresses: Addresses): Files {
+  const directories = ['common' as const, ...roles, host].filter(one => hostsOf(one, repository).includes(host))
+  const files = [...filesOf(repository, addresses)].filter(([name]) =>
+    directories.some(directory => name.startsWith(`${pathOf(directory)}/`)),
+  )
+  return new Map(files.map(([name, file]) => [pathOnHost(name), file]))
+}
+
+const pathOnHost = (name: string): string => name.replace(/^roles\/\w+/, 'common')
+
+/** The files of a role end up in `common`, so they have names of their own. */
+const fileIn = (directory: Directory, name: string): string =>
+  `${pathOf(directory)}/${isRole(directory) ? `${directory}-` : ''}${name}`
+
 class Tree {
   readonly #addresses: Addresses
-  readonly #files = new Map<string, string>()
+  readonly #files = new Map<string, File>()
   readonly #configs = new Map<string, Record<string, unknown>>()
 
   constructor(addresses: Addresses) {
     this.#addresses = addresses
   }
 
-  write(repository: Repository): ReadonlyMap<string, string> {
+  write(repository: Repository): Files {
     this.#configs.set('common/agent.json5', { enable_local_script_checks: true })
-    for (const host of hosts) this.#configs.set(`hosts/${host}/empty.json5`, {})
     for (const one of repository) {
-      const file = `${pathOf(one.directory)}/${one.file}`
+      const file = fileIn(one.directory, one.file)
       if (one.type === 'service' && one.isExternal !== true) this.#append(file, 'services', this.#service(one))
       if (one.type === 'node check') this.#append(file, 'checks', { name: one.name, ...this.#check(one.check, one) })
       if (one.type === 'template') this.#append(file, 'templates', this.#template(one))
       if (one.type === 'watch') this.#append(file, 'watches', this.#watch(one))
       if (one.type === 'key') this.#append(file, 'kv', this.#key(one))
       if (one.type === 'settings') this.#configs.set(file, settings(one.name, one.version))
-      if (one.type === 'bad file') {
-        const [name, content] = badFiles[one.defect]
-        this.#configs.set(`${pathOf(one.directory)}/${name}`, { ...content })
-      }
+      if (one.type === 'document') this.#attach(file, `Version ${one.version}\n`, one.isExecutable)
+      if (one.type === 'placeholder') this.#configs.set(file, {})
+      if (one.type === 'fleet file') this.#configs.set('deploy.json5', { roles: one.roles })
+      const bad = one.type === 'bad file' ? badFiles[one.defect] : undefined
+      if (bad !== undefined) this.#configs.set(`${pathOf(one.directory)}/${bad[0]}`, { ...bad[1] })
     }
     const external = ofType(repository, 'service').filter(({ isExternal }) => isExternal)
     if (external[0] !== undefined)
@@ -76,7 +96,7 @@ class Tree {
         address: this.#addresses.external,
         services: external.map(service => this.#service(service)),
       })
-    for (const [file, config] of this.#configs) this.#files.set(file, `${JSON.stringify(config, null, 2)}\n`)
+    for (const [file, config] of this.#configs) this.#attach(file, `${JSON.stringify(config, null, 2)}\n`)
     return this.#files
   }
 
@@ -85,10 +105,23 @@ class Tree {
     this.#configs.set(file, { ...config, [key]: [...((config[key] ?? []) as object[]), entry] })
   }
 
-  /** Adds a file that is not configuration, and returns its path on a machine. */
-  #attach(file: string, content: string): string {
-    this.#files.set(file, content)
-    return `${machineRoot}/${deployDirectory}/${file}`
+  /** Adds a file, and returns its path on a machine. */
+  #attach(file: string, content: string, isExecutable = false): string {
+    this.#files.set(file, { content, isExecutable })
+    return `${machineRoot}/${deployDirectory}/${pathOnHost(file)}`
+  }
+
+  #script({ name, isShared, hasHelper, version, defect }: Script, test: string, owner: Directory): string {
+    const directory = isShared ? 'common/scripts' : pathOf(owner)
+    const text = `#!/bin/sh\n# Version ${version}\n${defect === 'typo' ? 'tset' : 'test'} ${test} || exit 2\n`
+    const file = `${directory}/${hasHelper ? `lib/helpers/${name}` : `${name}.sh`}`
+    const path = this.#attach(
+      file,
+      defect === 'CRLF' ? text.replaceAll('\n', '\r\n') : text,
+      defect !== 'no executable bit',
+    )
+    if (defect === 'no file') this.#files.delete(file)
+    return hasHelper ? this.#attach(`${directory}/${name}.sh`, `#!/bin/sh\n${path} || exit 2\n`, true) : path
   }
 
   #service(service: Service): object {
@@ -110,9 +143,7 @@ class Tree {
   #target({ kind, target, script, isBroken = false }: Check, owner: Pick<Service, 'name' | 'directory'>): object {
     if (script !== undefined) {
       const test = { application: `-e up/${owner.name}`, primary: `-e up/${owner.name} -a -e primary`, stable: '-d up' }
-      const text = `#!/bin/sh\n# Version ${script.version}\n${script.isBroken ? 'tset' : 'test'} ${test[target]} || exit 2\n`
-      const directory = script.isShared ? 'common/scripts' : pathOf(owner.directory)
-      const file = this.#attach(`${directory}/${script.name}.sh`, text)
+      const file = this.#script(script, test[target], owner.directory)
       return { args: [isBroken ? `/missing${file}` : file] }
     }
     if (kind === 'ttl') return { ttl: '1m' }
@@ -159,7 +190,12 @@ class Tree {
   }
 }
 
-const settings = (name: string, version: number): Record<string, unknown> =>
-  name === 'node-meta'
-    ? { node_meta: { rack: `r${version}` } }
-    : { dns_config: { service_ttl: { '*': `${1 + (version % 60)}s` } } }
+function settings(name: string, version: number): Record<string, unknown> {
+  if (name === restartSetting) return { default_query_time: `${200 + (version % 400)}s` }
+  if (name === 'node-meta') return { node_meta: { rack: `r${version}` } }
+  return { dns_config: { service_ttl: { '*': `${1 + (version % 60)}s` } } }
+}
+
+/** The settings in these files that apply only at a start. */
+export const startSettingsIn = (files: Files): string | undefined =>
+  [...files].find(([name]) => name.endsWith(`${restartSetting}.json5`))?.[1].content

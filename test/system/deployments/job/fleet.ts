@@ -4,18 +4,20 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import type { ClusterAgent } from '../../../support/cluster-agent.js'
-import { newCluster, type Cluster } from '../../../support/cluster.js'
+import { memberStatus, newCluster, type Cluster, type MemberEntry } from '../../../support/cluster.js'
 import { commandLine } from '../../../support/command-line.js'
 import { loopbackAddress } from '../../../support/loopback-address.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
 import { Application } from './applications.js'
-import { deployDirectory, type Addresses } from './files.js'
+import { readFiles, type Files } from './disks.js'
+import { deployDirectory, startSettingsIn, type Addresses } from './files.js'
 import { initialConditions, keyOf, type Conditions, type Instance } from './health.js'
 import {
   externalNode,
   hosts,
   localService,
+  permanentHosts,
   portsOf,
   server,
   serviceNames,
@@ -29,7 +31,7 @@ export const managementToken = '10000000-0000-4000-8000-000000000001'
 const defaultToken = '10000000-0000-4000-8000-000000000002'
 const headers = { 'X-Consul-Token': managementToken }
 
-/** A server and two client agents with ACLs, and the applications on their machines. */
+/** A server and up to three client agents with ACLs, and the applications on their machines. */
 export class Fleet {
   /** Holds a directory for each host, which is the root directory of its machine. */
   readonly directory: string
@@ -38,6 +40,9 @@ export class Fleet {
   reporting: readonly Instance[] = []
   readonly #cluster: Cluster
   readonly #applications = new Map<string, Application>()
+  readonly #hostAddresses = new Map<Host, string>()
+  /** What each agent has started with. */
+  readonly #startSettings = new Map<Host, string | undefined>()
   #conditions = initialConditions
 
   private constructor(t: Test, addresses: Addresses) {
@@ -54,31 +59,47 @@ export class Fleet {
       stopped.abort()
       await Promise.all([reports, ...[...fleet.#applications.values()].map(one => one.stop())])
     })
+    for (const host of hosts) fleet.#hostAddresses.set(host, await loopbackAddress())
     await fleet.#startAgents()
     await fleet.#startApplications()
     return fleet
   }
 
   agent(host: Host): ClusterAgent {
-    const agent = this.#cluster.agents.find(({ name }) => name === host)
+    const agent = this.#cluster.agents.findLast(({ name }) => name === host)
     if (agent === undefined) throw new Error(`${host} has no agent`)
     return agent
   }
 
   addressOf(node: NodeName): string {
-    return node === externalNode ? this.addresses.external : this.agent(node).address
+    return node === externalNode ? this.addresses.external : (this.#hostAddresses.get(node) ?? '')
   }
 
-  /** The content of the host's REVISION file, or an empty string. */
-  revisionOn(host: Host): string {
-    const file = path.join(this.directory, host, deployDirectory, 'hosts', host, 'REVISION')
-    return fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : ''
+  /** The directory that a deployment fills. */
+  targetOn(host: Host): string {
+    return path.join(this.directory, host, deployDirectory)
   }
 
-  /** Stops, starts, drains and promotes what differs from the current conditions. */
+  filesOn(host: Host): Files {
+    return readFiles(this.targetOn(host))
+  }
+
+  /** The content of the host's REVISION file, if it has one. */
+  revisionOn(host: Host): string | undefined {
+    const file = path.join(this.targetOn(host), 'hosts', host, 'REVISION')
+    return fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : undefined
+  }
+
+  /** Whether the host's agent would need a restart to run these files. */
+  needsRestart(host: Host, files = this.filesOn(host)): boolean {
+    return startSettingsIn(files) !== this.#startSettings.get(host)
+  }
+
+  /** Installs, stops, starts, drains and promotes what differs from the current conditions. */
   async apply(conditions: Conditions): Promise<void> {
-    const { drained } = this.#conditions
+    const { drained, absent } = this.#conditions
     this.#conditions = conditions
+    for (const host of absent.filter(one => !conditions.absent.includes(one))) await this.#install(host)
     for (const node of [...hosts, externalNode] as const) {
       this.#flag(node, 'primary', node === conditions.primary)
       for (const service of serviceNames) {
@@ -91,14 +112,26 @@ export class Fleet {
       }
     }
     for (const key of conditions.drained) if (!drained.includes(key)) await this.#maintain(key, '-enable')
-    for (const key of drained) if (!conditions.drained.includes(key)) await this.#maintain(key, '-disable')
+    const onPresentHosts = drained.filter(key => !conditions.absent.some(host => key.endsWith(host)))
+    for (const key of onPresentHosts) if (!conditions.drained.includes(key)) await this.#maintain(key, '-disable')
   }
 
   /** Restarts an agent as `systemctl restart` does. */
   async restart(host: Host): Promise<void> {
     await this.agent(host).stop('SIGUSR2')
+    this.#startSettings.set(host, startSettingsIn(this.filesOn(host)))
     await this.agent(host).start()
-    await this.#command(host, 'ready', '-wait=2m')
+  }
+
+  ready(host: Host): Promise<void> {
+    return this.#command(host, 'ready', '-wait=2m')
+  }
+
+  /** Destroys a machine. After SIGTERM its agent has left, and after SIGKILL it fails. */
+  async destroy(host: Host, signal: NodeJS.Signals): Promise<void> {
+    await this.agent(host).stop(signal)
+    this.#startSettings.delete(host)
+    fs.rmSync(path.join(this.directory, host), { recursive: true })
   }
 
   async #command(host: Host, ...args: readonly string[]): Promise<void> {
@@ -117,7 +150,7 @@ export class Fleet {
 
   /** Scripts learn the state of an application from a file. */
   #flag(node: NodeName, name: string, isSet: boolean): void {
-    if (node === externalNode) return
+    if (node === externalNode || this.#conditions.absent.includes(node)) return
     const file = path.join(this.directory, node, name)
     if (isSet) fs.writeFileSync(file, '')
     else fs.rmSync(file, { force: true })
@@ -125,7 +158,9 @@ export class Fleet {
 
   async #addAgent(host: Host): Promise<ClusterAgent> {
     const root = path.join(this.directory, host)
-    const configDirs = ['common', `hosts/${host}`].map(name => path.join(root, deployDirectory, name))
+    // One machine was prepared by hand. The others have no deployed directory yet.
+    const configDirs =
+      host === 'client1' ? ['common', `hosts/${host}`].map(name => path.join(this.targetOn(host), name)) : []
     for (const directory of [...configDirs, path.join(root, 'up')]) fs.mkdirSync(directory, { recursive: true })
     const tokens = {
       default: defaultToken,
@@ -136,8 +171,8 @@ export class Fleet {
     return this.#cluster.add({
       name: host,
       ...(host === server ? { role: 'server', expect: 1 } : { role: 'client' }),
-      host: { address: await loopbackAddress(), command: (program, args) => ['env', ['-C', root, program, ...args]] },
-      flags: configDirs.map(directory => `-config-dir=${directory}`),
+      host: { address: this.addressOf(host), command: (program, args) => ['env', ['-C', root, program, ...args]] },
+      flags: [`-deploy-dir=${this.targetOn(host)}`, ...configDirs.map(directory => `-config-dir=${directory}`)],
       env: { XDG_STATE_HOME: path.join(root, 'state') },
       conf: {
         'agent.json': {
@@ -152,6 +187,15 @@ export class Fleet {
     })
   }
 
+  /** Starts a new machine under the name of a host, whose previous machine may have failed. */
+  async #install(host: Host): Promise<void> {
+    const members = await this.agent(server).get<MemberEntry[]>(`/v1/agent/members?token=${managementToken}`)
+    if (members.some(({ Name, Status }) => Name === host && Status === memberStatus.failed))
+      await this.#command(server, 'force-leave', '-prune', host)
+    await (await this.#addAgent(host)).start()
+    await this.ready(host)
+  }
+
   async #startAgents(): Promise<void> {
     const agent = await (await this.#addAgent(server)).start()
     const create = async (route: string, body: object) =>
@@ -163,7 +207,7 @@ export class Fleet {
     )
     const clients = [await this.#addAgent('client1'), await this.#addAgent('client2')]
     await Promise.all(clients.map(client => client.start()))
-    for (const host of hosts) await this.#command(host, 'ready', '-wait=2m')
+    for (const host of permanentHosts) await this.ready(host)
   }
 
   async #startApplications(): Promise<void> {

@@ -1,6 +1,7 @@
 /** What a repository does to the fleet: which instances are healthy, and where it does harm. */
 import {
   aliasTarget,
+  byHost,
   checkId,
   externalNode,
   hosts,
@@ -8,6 +9,7 @@ import {
   networkKinds,
   ofType,
   portsOf,
+  spare,
   type Check,
   type Definition,
   type Host,
@@ -24,18 +26,20 @@ export interface Conditions {
   readonly drained: readonly string[]
   /** The host whose applications are the primaries. */
   readonly primary: Host
+  /** The hosts whose machines do not exist. */
+  readonly absent: readonly Host[]
 }
 
-export const initialConditions: Conditions = { down: [], drained: [], primary: 'client2' }
+export const initialConditions: Conditions = { down: [], drained: [], primary: 'client2', absent: [spare] }
+
+export const presentHosts = ({ absent }: Conditions): readonly Host[] => hosts.filter(host => !absent.includes(host))
 
 /** The repository that each host has. */
 export type Deployed = Readonly<Record<Host, Repository>>
 
-export const everywhere = (repository: Repository): Deployed => ({
-  client1: repository,
-  client2: repository,
-  server1: repository,
-})
+/** Without conditions, the absent hosts have the repository too. */
+export const everywhere = (repository: Repository, conditions?: Conditions): Deployed =>
+  byHost(host => (conditions?.absent.includes(host) === true ? [] : repository))
 
 export interface Instance {
   /** Such as `web@client1`. */
@@ -89,7 +93,7 @@ function receivesReports(check: Check, service: Service): boolean {
 }
 
 function isBroken(check: Check, service: Service, loaded: Repository): boolean {
-  if (check.isBroken === true || check.script?.isBroken === true) return true
+  if (check.isBroken === true || check.script?.defect !== undefined) return true
   if (check.kind === 'ttl') return !receivesReports(check, service)
   if (check.kind === 'alias') return !ofType(loaded, 'service').some(({ id, name }) => (id ?? name) === aliasTarget)
   const usesPort = check.target !== 'stable' && networkKinds.some(kind => kind === check.kind)
@@ -126,7 +130,7 @@ export function harmsOf(deployed: Deployed, conditions: Conditions): readonly Ha
         }
         case 'node check': {
           const { isBroken, script, options } = definition.check
-          if (options.advisory || !(isBroken === true || script?.isBroken === true)) return []
+          if (options.advisory || !(isBroken === true || script?.defect !== undefined)) return []
           return { ...harm, isVerifiable: serving.some(({ node }) => node === host) }
         }
         case 'template': {
@@ -141,6 +145,10 @@ export function harmsOf(deployed: Deployed, conditions: Conditions): readonly Ha
           return harm
         case 'key':
         case 'settings':
+        case 'document':
+        case 'placeholder':
+        case 'fleet file':
+        case 'link':
           return []
       }
     })

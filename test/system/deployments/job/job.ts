@@ -5,8 +5,11 @@ import { program } from '../../../support/agent-process.js'
 import { readText } from '../../../support/read-text.js'
 import { run } from '../../../support/run.js'
 import { fencedBlocks } from '../../../support/shell-document.js'
+import { writeFile } from './disks.js'
+import type { Drift } from './drift.js'
 import { deployDirectory, filesOf, machineRoot } from './files.js'
 import { managementToken, type Fleet } from './fleet.js'
+import { withLinks } from './links.js'
 import { server, type Host, type Repository } from './repository.js'
 import { Ssh } from './ssh.js'
 
@@ -14,7 +17,7 @@ const page = 'docs/deploy-from-git.md'
 
 export interface Commit {
   readonly id: string
-  /** Its position in the history, which is linear. */
+  /** Its position in the order in which the commits were made. */
   readonly index: number
   readonly repository: Repository
   /** The names in its `Allow-Removal` trailers. */
@@ -23,7 +26,7 @@ export interface Commit {
 
 /** The scripts that create the directory `../clone`. `$1` is an earlier commit. */
 const stale =
-  'git init -q ../clone; cd ../clone; git remote add origin ../fleet; git fetch -q origin "$1"; git checkout -q "$1"'
+  'git init -q ../clone; cd ../clone; git remote add origin ../fleet; git fetch -q origin "$1"; git checkout -q -b outdated "$1"'
 const clones = {
   full: 'git clone -q . ../clone',
   shallow: 'git clone -q --depth=1 "file://$PWD" ../clone',
@@ -40,6 +43,7 @@ export interface JobResult {
   readonly Stages: readonly (readonly Host[])[]
   readonly Hosts: readonly { readonly Name: Host; readonly State: string }[]
   readonly LostNames: readonly { readonly Name: string; readonly Hosts: readonly Host[] }[]
+  readonly Drift?: readonly Drift[]
   readonly Rollback: string
 }
 
@@ -76,12 +80,26 @@ export class Job {
   }
 
   async commit(repository: Repository, subject: string, allowed: readonly string[] = []): Promise<void> {
-    for (const directory of ['common', 'hosts'])
-      fs.rmSync(this.#path(`fleet/${directory}`), { recursive: true, force: true })
-    for (const [name, content] of filesOf(repository, this.#fleet.addresses)) this.#write(`fleet/${name}`, content)
+    for (const name of fs.readdirSync(this.#path('fleet')).filter(one => one !== '.git'))
+      fs.rmSync(this.#path(`fleet/${name}`), { recursive: true })
+    for (const [name, entry] of withLinks(filesOf(repository, this.#fleet.addresses), repository)) {
+      const file = this.#path(`fleet/${name}`)
+      fs.mkdirSync(path.dirname(file), { recursive: true })
+      if ('linkTo' in entry) fs.symlinkSync(path.relative(path.dirname(name), entry.linkTo), file)
+      else writeFile(file, entry)
+    }
     const message = [subject, '', ...allowed.map(name => `Allow-Removal: ${name}`)].join('\n')
     const id = await this.succeed('git add -A; git commit -q --allow-empty -m "$1"; git rev-parse HEAD', message)
     this.commits.push({ id, index: this.commits.length, repository, allowed })
+  }
+
+  /** Replaces the last commits by one with the same files, as a squash merge does. Their branch remains. */
+  async squash(count: number): Promise<void> {
+    const script = `git branch "merged-$2"; git reset -q --soft "$(git rev-list -n $(($1 + 1)) HEAD | tail -n 1)"
+      git commit -q --allow-empty -m "Merge $2"; git rev-parse HEAD`
+    const index = this.commits.length
+    const id = await this.succeed(script, String(count), String(index))
+    this.commits.push({ id, index, repository: this.head.repository, allowed: [] })
   }
 
   /** The commits after `id`, with their diffs. */
@@ -136,7 +154,6 @@ export class Job {
   }
 
   #write(name: string, content: string): void {
-    fs.mkdirSync(path.dirname(this.#path(name)), { recursive: true })
-    fs.writeFileSync(this.#path(name), content, { mode: content.startsWith('#!') ? 0o755 : 0o644 })
+    writeFile(this.#path(name), { content, isExecutable: content.startsWith('#!') })
   }
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { queryDns } from '../../../dns/support/dns-client.js'
 import type { Fleet } from './fleet.js'
-import { hosts, server, type Host } from './repository.js'
+import { server, type Host } from './repository.js'
 
 /** Returns the response code and the sorted addresses. */
 export async function lookUp(fleet: Fleet, host: Host, name: string) {
@@ -16,7 +16,8 @@ export class Lookups {
   readonly #failures = new Map<string, number>()
   readonly #loop: Promise<void>
   #names: readonly string[] = []
-  #hosts: readonly Host[] = hosts
+  #hosts: readonly Host[] = []
+  readonly #paused = new Set<Host>()
   #round: Promise<unknown> = Promise.resolve()
   #isStopped = false
 
@@ -26,10 +27,18 @@ export class Lookups {
   }
 
   /** Resolves once no lookup of another name, or on another host, is in flight. */
-  async select(names: readonly string[], selectedHosts: readonly Host[] = hosts): Promise<void> {
+  async select(names: readonly string[], selectedHosts: readonly Host[]): Promise<void> {
     this.#names = names
     this.#hosts = selectedHosts
     await this.#round
+  }
+
+  /** Leaves out a host during an action, since an agent answers nothing while it restarts. */
+  async without(host: Host, action: () => Promise<void>): Promise<void> {
+    this.#paused.add(host)
+    await this.#round
+    await action()
+    this.#paused.delete(host)
   }
 
   /** Returns the failures since the last call. */
@@ -47,7 +56,7 @@ export class Lookups {
   async #run(): Promise<void> {
     for (let round = 0; !this.#isStopped; round++) {
       const host = this.#hosts[round % this.#hosts.length] ?? server
-      this.#round = Promise.all(this.#names.map(name => this.#check(host, name)))
+      if (!this.#paused.has(host)) this.#round = Promise.all(this.#names.map(name => this.#check(host, name)))
       await this.#round
       await sleep(80)
     }

@@ -1,5 +1,6 @@
 /** Compares what the job and the fleet have done with the model. */
 import assert from 'node:assert'
+import { describeDrift, driftOf, type Drift, type HostFiles } from './drift.js'
 import { managementToken, type Fleet } from './fleet.js'
 import {
   decidingChecks,
@@ -7,6 +8,9 @@ import {
   harmsOf,
   instancesOf,
   isDrained,
+  isServing,
+  keyOf,
+  presentHosts,
   servedNames,
   tagsOf,
   uncertainIn,
@@ -20,49 +24,43 @@ import {
   checkId,
   externalNode,
   hosts,
+  isInvalid,
+  matches,
   server,
   serviceNames,
-  type Definition,
   type Host,
   type NodeName,
 } from './repository.js'
 import type { Connection } from './ssh.js'
+import { stageViolations } from './stages.js'
 import type { Mishap, Outcome } from './steps.js'
 
 export interface JobObservation {
   readonly expected: Outcome
   readonly mishap: Mishap | undefined
   readonly deployment: Deployment
-  /** The hosts that had harm or an incomplete copy before the run. */
+  /** Of the present hosts, before the run. */
+  readonly files: readonly HostFiles[]
+  /** The hosts that had harm, an incomplete copy or a pending restart before the run. */
   readonly troubled: readonly Host[]
+  /** The hosts whose agents cannot run the commit without a restart. */
+  readonly needRestart: readonly Host[]
   /** Whether the run skips the server although its declared data changes. */
   readonly skipsData: boolean
   readonly result: JobResult
   readonly connections: readonly Connection[]
-  /** The hosts whose REVISION file names the commit. */
+  /** The hosts that have exactly the commit's files, and its ID in their REVISION file. */
   readonly reached: readonly Host[]
   readonly after: Deployed
 }
 
 export function jobViolations(observation: JobObservation): readonly string[] {
-  const { mishap, deployment, result, connections, reached, after } = observation
+  const { deployment, result, after } = observation
   const violations: string[] = []
   const codes = rightCodes(observation)
   if (!codes.includes(result.code)) violations.push(`the exit code is ${result.code}, and not ${codes.join(' or ')}`)
 
-  const skipped = mishap?.kind === 'skip' ? mishap.host : undefined
-  const contacted = connections.map(({ host }) => host)
-  if (skipped && contacted.includes(skipped)) violations.push('the skipped host was contacted')
-  const copied = result.Hosts.filter(({ State }) => ['copied', 'failed', 'verified'].includes(State))
-  const claimed = result.code === 0 ? hosts.filter(host => host !== skipped) : copied.map(({ Name }) => Name)
-  const missed = claimed.filter(host => !reached.includes(host))
-  if (missed.length > 0) violations.push(`the commit has not arrived on ${missed.join(', ')}`)
-  // Only the hosts of one stage, whose copies all start at once, can follow a failed copy.
-  const stage = result.Stages.find(names => names.some(host => host === failedHost(observation)))
-  const later = stage && result.Stages.slice(result.Stages.indexOf(stage) + 1).flat()
-  if (later?.some(host => contacted.includes(host))) violations.push('a stage has followed a failed copy')
-
-  const lost = forbiddenLosses({ ...deployment, target: after }, allowingFlags(result))
+  const lost = forbiddenLosses({ ...deployment, target: after }, flagValues(result, 'allow-removal'))
   if (lost.length > 0) violations.push(`${lost.join(', ')} has left DNS, although nothing allows that`)
 
   const harmedHosts = (deployed: Deployed) =>
@@ -72,29 +70,110 @@ export function jobViolations(observation: JobObservation): readonly string[] {
   const harmed = harmedHosts(after)
   if (harmed.size > Math.max(1, harmedHosts(deployedBy(deployment.received)).size))
     violations.push(`the harm has spread to ${[...harmed].join(', ')}, each of which could verify it`)
+  const rules = [copyViolations, driftViolations, restartViolations, orderViolations]
+  return [...violations, ...rules.flatMap(rule => rule(observation))]
+}
+
+/** The hosts to which the run is to deploy. */
+const selectedHosts = ({ files, mishap }: JobObservation): readonly Host[] =>
+  files.map(({ host }) => host).filter(host => mishap?.kind !== 'skip' || host !== mishap.host)
+
+function copyViolations(observation: JobObservation): readonly string[] {
+  const { mishap, result, connections, reached } = observation
+  const violations: string[] = []
+  const mustNotCopy = mishap?.kind === 'dry run' || ['rejected', 'drift'].includes(result.Outcome)
+  const allowed = mustNotCopy ? [] : selectedHosts(observation)
+  const others = new Set(connections.map(({ host }) => host).filter(host => !allowed.includes(host)))
+  if (others.size > 0) violations.push(`${[...others].join(', ')} should not have been contacted`)
+  const copied = result.Hosts.filter(({ State }) => ['copied', 'failed', 'needs-restart', 'verified'].includes(State))
+  const claimed = result.code === 0 ? allowed : copied.map(({ Name }) => Name)
+  const missed = claimed.filter(host => !reached.includes(host))
+  if (missed.length > 0) violations.push(`the commit has not arrived on ${missed.join(', ')}`)
   return violations
 }
 
-const allowingFlags = ({ command }: JobResult): readonly string[] => command.match(/(?<=-allow-removal=)\S+/g) ?? []
+/** The drift that stops the run. */
+function blockingDrift(observation: JobObservation): readonly Drift[] {
+  const consent = flagValues(observation.result, 'overwrite')
+  const selected = observation.files.filter(({ host }) => selectedHosts(observation).includes(host))
+  return selected.filter(({ host }) => !matches(consent, host)).flatMap(driftOf)
+}
+
+function driftViolations(observation: JobObservation): readonly string[] {
+  const { result, connections } = observation
+  const expected = describeDrift(blockingDrift(observation))
+  if (result.Outcome !== 'drift')
+    return expected !== '[]' && connections.length > 0 ? [`it has copied without consent, despite ${expected}`] : []
+  const consent = flagValues(result, 'overwrite')
+  const listed = describeDrift((result.Drift ?? []).filter(({ Host }) => !matches(consent, Host)))
+  return listed === expected && expected !== '[]'
+    ? []
+    : [`it has stopped for the drift ${listed}, but the drift is ${expected}`]
+}
+
+const mayRestart = ({ command }: JobResult): boolean => / '?-restart/.test(command)
+
+function restartViolations(observation: JobObservation): readonly string[] {
+  const { expected, mishap, needRestart, result, connections } = observation
+  const violations: string[] = []
+  const restarted = connections.filter(({ isRestart }) => isRestart).map(({ host }) => host)
+  const waiting = result.Hosts.filter(({ State }) => State === 'needs-restart').map(({ Name }) => Name)
+  const verified = result.Hosts.filter(({ State }) => State === 'verified').map(({ Name }) => Name)
+  for (const host of hosts) {
+    const count = restarted.filter(one => one === host).length
+    const isNeeded = needRestart.includes(host)
+    if (count > (isNeeded && mayRestart(result) ? 1 : 0)) violations.push(`${host} was restarted ${count} times`)
+    if (!isNeeded && waiting.includes(host)) violations.push(`${host} is said to need a restart`)
+    if (isNeeded && count === 0 && verified.includes(host)) violations.push(`${host} is verified without its restart`)
+  }
+  const awaitsRestart = mishap?.kind === 'no flags' && observation.reached.some(host => needRestart.includes(host))
+  const isReported = result.Outcome === 'needs-restart' && waiting.length > 0
+  if (expected === 'pass' && awaitsRestart && connections.length > 0 && !isReported)
+    violations.push('it has not reported that a restart is needed')
+  return violations
+}
+
+function orderViolations(observation: JobObservation): readonly string[] {
+  const { mishap, deployment, files, troubled, result, connections } = observation
+  const { target, conditions } = deployment
+  const stageOf = (host: Host | undefined): number => result.Stages.findIndex(stage => stage.some(one => one === host))
+  const order = connections.map(({ host }) => stageOf(host))
+  if (order.some((stage, at) => stage < (order[at - 1] ?? 0))) return ['the copies have not followed the listed stages']
+  const lastStage = order.at(-1) ?? -1
+  if (failedHost(observation) !== undefined && lastStage > stageOf(failedHost(observation)))
+    return ['a stage has followed a failed copy']
+  if (mishap?.kind === 'dry run')
+    return stageViolations({ files, troubled, stages: result.Stages, canVerify: () => true })
+  const unverifiable = instancesOf(target).filter(one => !isServing(one, conditions))
+  const canVerify = (host: Host, service: string): boolean =>
+    !conditions.drained.includes(host) && !unverifiable.some(({ key }) => key === keyOf(service, host))
+  return stageViolations({ files, troubled, stages: result.Stages.slice(0, lastStage + 1), canVerify })
+}
+
+/** A printed command may quote a flag or its value. */
+const flagValues = ({ command }: JobResult, flag: string): readonly string[] =>
+  command.replaceAll("'", '').match(new RegExp(`(?<= -${flag}=)\\S+`, 'g')) ?? []
 
 const failedHost = ({ mishap, connections }: JobObservation): Host | undefined =>
   mishap?.kind === 'failed copy' ? connections[mishap.connection - 1]?.host : undefined
 
 function rightCodes(observation: JobObservation): readonly (number | null)[] {
-  const { expected, mishap, deployment, troubled, skipsData, result, connections } = observation
+  const { expected, mishap, deployment, troubled, needRestart, skipsData, result, connections } = observation
   if (failedHost(observation) !== undefined) return [2]
   if (skipsData && result.Outcome === 'rejected') return [1]
   if (mishap?.kind === 'interrupt' && result.Outcome === 'interrupted') return [1]
   // The later connections hang, so the signal has arrived before the end.
   if (mishap?.kind === 'interrupt' && connections.length > mishap.connection) return [1]
-  const isInvalid = (one: Definition) => 'defect' in one && /invalid|not read|syntax error/.test(one.defect ?? '')
-  if (deployment.history.at(-1)?.repository.some(isInvalid)) return [1]
+  if (isInvalid(deployment.history.at(-1)?.repository ?? [])) return [1]
+  if (blockingDrift(observation).length > 0) return [2]
   // A host in trouble goes first, and must not give up a service before its new host has it.
-  const atRisk = namesAtRisk(deployment).filter(name => !allowingFlags(result).includes(name))
+  const atRisk = namesAtRisk(deployment).filter(name => !flagValues(result, 'allow-removal').includes(name))
   const isJustified = ({ Name, Hosts }: JobResult['LostNames'][number]) =>
     atRisk.some(name => `.${Name}`.endsWith(`.${name}`))
     || (Hosts.some(host => troubled.includes(host)) && result.output.includes('It moves to'))
   if (result.LostNames.length > 0 && result.LostNames.every(isJustified)) return [2]
+  if (mishap?.kind === 'dry run') return [0]
+  if (!mayRestart(result) && selectedHosts(observation).some(host => needRestart.includes(host))) return [2]
   if (expected === 'pass') return [0]
   return expected === 'fail' && mishap?.kind !== 'skip' ? [2] : [0, 2]
 }
@@ -120,7 +199,7 @@ export async function assertSettled(
   for (const name of serviceNames) {
     const entries = await fleet.agent(server).get<HealthEntry[]>(`/v1/health/service/${name}?token=${managementToken}`)
     const actual = entries
-      .filter(({ Node }) => !isUncertain(Node.Node, name))
+      .filter(({ Node }) => !isUncertain(Node.Node, name) && !conditions.absent.some(host => host === Node.Node))
       .map(({ Node, Service, Checks }) => {
         const own = Checks.filter(({ ServiceID, CheckID }) => ServiceID !== '' && !CheckID.includes('_maintenance'))
         const isInMaintenance = Checks.some(({ CheckID }) => CheckID.includes('_maintenance'))
@@ -143,7 +222,7 @@ export async function assertSettled(
   for (const [name, nodes] of servedNames(deployed, conditions)) {
     const service = name.split('.').at(-3) ?? ''
     const certain = ([...hosts, externalNode] as const).filter(node => !isUncertain(node, service))
-    for (const host of hosts) {
+    for (const host of presentHosts(conditions)) {
       const { addresses } = await lookUp(fleet, host, name)
       const actual = certain.filter(node => addresses.includes(fleet.addressOf(node)))
       assertSame(

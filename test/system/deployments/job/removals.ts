@@ -11,7 +11,7 @@ import {
   type Instance,
 } from './health.js'
 import type { Commit } from './job.js'
-import { hosts, type Host, type Repository } from './repository.js'
+import { byHost, hosts, isSameRepository, type Host } from './repository.js'
 
 /**
  * For each host, the commits whose files it has received since the latest one that was verified there, which comes
@@ -19,11 +19,7 @@ import { hosts, type Host, type Repository } from './repository.js'
  */
 export type Received = Readonly<Record<Host, readonly Commit[]>>
 
-export const deployedBy = (received: Received): Deployed => ({
-  client1: received.client1.at(-1)?.repository ?? [],
-  client2: received.client2.at(-1)?.repository ?? [],
-  server1: received.server1.at(-1)?.repository ?? [],
-})
+export const deployedBy = (received: Received): Deployed => byHost(host => received[host].at(-1)?.repository ?? [])
 
 const namesWith = ({ service }: Instance, tags: readonly string[]) => [
   service.name,
@@ -32,8 +28,6 @@ const namesWith = ({ service }: Instance, tags: readonly string[]) => [
 
 export const declaredNames = (one: Instance): readonly string[] =>
   namesWith(one, [...one.service.tags, ...(one.service.tagCheck ? ['primary'] : [])])
-
-export const isSameRepository = (a: Repository, b: Repository): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 const serviceOf = (name: string): string => name.split('.').at(-1) ?? ''
 const covers = (allowed: readonly string[], name: string): boolean =>

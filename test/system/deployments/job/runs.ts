@@ -1,11 +1,14 @@
 /** Runs `muster deploy` as a step says, and tracks what the hosts have received. */
 import { until } from '../../../support/until.js'
+import { differingPaths } from './disks.js'
+import { driftOf, type HostFiles } from './drift.js'
+import { filesOn } from './files.js'
 import { managementToken, type Fleet } from './fleet.js'
-import { everywhere, harmsOf, type Conditions, type Deployed } from './health.js'
+import { everywhere, harmsOf, presentHosts, type Conditions, type Deployed } from './health.js'
 import type { Commit, Job, JobResult } from './job.js'
 import { jobViolations } from './oracle.js'
-import { deployedBy, isSameRepository, namesAtRisk, type Deployment, type Received } from './removals.js'
-import { hosts, server, type Host, type Repository } from './repository.js'
+import { deployedBy, namesAtRisk, type Deployment, type Received } from './removals.js'
+import { byHost, declaredData, hosts, isSameRepository, server, type Host, type Repository } from './repository.js'
 import type { JobStep, Mishap, Outcome } from './steps.js'
 
 /** Only a hang reaches this. */
@@ -16,6 +19,7 @@ const shortWait = '8s'
 const deploy = 'muster deploy'
 const rewritingCopy =
   '-copy=cd "$MUSTER_SOURCE" && rsync -rpR --ignore-times --delay-updates --delete-delay common "hosts/$MUSTER_HOST" "root@$MUSTER_HOST:$MUSTER_TARGET/"'
+const restartCommand = '-restart-command=ssh "$MUSTER_HOST" systemctl restart muster'
 
 /** One run of the command. */
 interface Plan {
@@ -31,15 +35,14 @@ export interface RunsDeps {
   readonly job: Job
   /** Is awaited before a run with the files that the hosts are to get. */
   readonly prepare: (...targets: readonly Deployed[]) => Promise<void>
+  /** Restarts an agent. `onStarted` is called when `systemctl` would return, before the agent is ready. */
+  readonly restart: (host: Host, onStarted: () => void) => Promise<void>
   readonly report: (summary: string, output: string, violations: readonly string[]) => Promise<void>
 }
 
-const declaredData = (repository: Repository): Repository =>
-  repository.filter(one => one.type === 'key' || (one.type === 'service' && one.isExternal === true))
-
 export class Runs {
   readonly #deps: RunsDeps
-  #received: Received = { client1: [], client2: [], server1: [] }
+  #received: Received = byHost(() => [])
   #lastRollback = ''
 
   constructor(deps: RunsDeps) {
@@ -52,11 +55,11 @@ export class Runs {
 
   /**
    * The harmful states whose results may still be in effect. An agent runs a daily check again only when it gets a
-   * revision, and an incomplete copy of the fix has none.
+   * revision, and an incomplete copy of the fix has none. Nor does a revision apply before a pending restart.
    */
   lingering(conditions: Conditions): readonly Deployed[] {
     return hosts
-      .filter(host => this.#deps.fleet.revisionOn(host) === '')
+      .filter(host => this.#isUnfinished(host))
       .flatMap(host =>
         this.#received[host]
           .map(({ repository }) => ({ ...this.deployed, [host]: repository }))
@@ -67,19 +70,30 @@ export class Runs {
   /** The names whose removal a new commit has to allow. */
   namesAtRisk(repository: Repository, conditions: Conditions): readonly string[] {
     const history = this.#deps.job.commits
-    return namesAtRisk({ received: this.#received, target: everywhere(repository), history, conditions })
+    return namesAtRisk({ received: this.#received, target: everywhere(repository, conditions), history, conditions })
+  }
+
+  /** Records that a host's files were edited to those of a repository. */
+  editedByHand(host: Host, repository: Repository): void {
+    const base = this.#received[host].at(-1) ?? { id: '', index: -1, allowed: [] }
+    this.#received = { ...this.#received, [host]: [...this.#received[host], { ...base, repository }] }
+  }
+
+  /** Records that a machine is gone, with its files. */
+  forget(host: Host): void {
+    this.#received = { ...this.#received, [host]: [] }
   }
 
   async execute(step: JobStep, conditions: Conditions): Promise<void> {
     const { job } = this.#deps
     const { expected, mishap } = step
-    if (mishap?.kind === 'stale' || mishap?.kind === 'diverged') return this.#deployOutdated(mishap.kind)
+    if (mishap?.kind === 'stale' || mishap?.kind === 'diverged') return this.#deployOutdated(mishap.kind, conditions)
     if (mishap?.kind === 'rollback') return this.#rollBack(expected, conditions)
-    const allowed = mishap?.kind === 'no flags' ? [] : this.namesAtRisk(job.head.repository, conditions)
     const plan = {
       script: `${step.clone === undefined ? '' : await job.clone(step.clone)} ${deploy}`,
       flags: [
-        ...allowed.map(name => `-allow-removal=${name}`),
+        ...(mishap?.kind === 'no flags' ? [] : this.#consentingFlags(step, conditions)),
+        ...(mishap?.kind === 'dry run' ? ['-dry-run'] : []),
         ...(step.rewritesFiles ? [rewritingCopy] : []),
         ...(mishap?.kind === 'skip' ? [`-skip=${mishap.host}`] : []),
       ],
@@ -88,10 +102,36 @@ export class Runs {
       mishap,
     }
     const result = await this.#run(plan, conditions)
-    if (expected !== 'pass' || mishap !== undefined || result.code === 0) return
+    if (expected !== 'pass' || (mishap !== undefined && mishap.kind !== 'slow copy') || result.code === 0) return
     const advice = /Pass (-first=\w+) to start there/.exec(result.output)?.[1]
     if (advice === undefined || (await this.#run({ ...plan, flags: [...plan.flags, advice] }, conditions)).code !== 0)
       throw new Error('a host lacks the commit')
+  }
+
+  /** The flags that allow what the head needs. They always allow restarts, which must not be needless. */
+  #consentingFlags({ rewritesFiles }: JobStep, conditions: Conditions): readonly string[] {
+    const { repository } = this.#deps.job.head
+    const drifted = this.#filesFor(repository, conditions).filter(files => driftOf(files).length > 0)
+    return [
+      ...this.namesAtRisk(repository, conditions).map(name => `-allow-removal=${name}`),
+      ...(drifted.length > 2 ? ['*'] : drifted.map(({ host }) => host)).map(pattern => `-overwrite=${pattern}`),
+      rewritesFiles ? restartCommand : '-restart',
+    ]
+  }
+
+  #isUnfinished(host: Host): boolean {
+    const { fleet } = this.#deps
+    return (fleet.revisionOn(host) ?? '') === '' || fleet.needsRestart(host)
+  }
+
+  #filesFor(repository: Repository, conditions: Conditions): readonly HostFiles[] {
+    const { fleet, job } = this.#deps
+    return presentHosts(conditions).map(host => {
+      const revision = fleet.revisionOn(host)
+      const commit = job.commits.find(({ id }) => id === revision)
+      const base = commit && filesOn(host, commit.repository, fleet.addresses)
+      return { host, onDisk: fleet.filesOn(host), revision, base, target: filesOn(host, repository, fleet.addresses) }
+    })
   }
 
   /** Runs the command that the last run has printed, if any. */
@@ -105,20 +145,25 @@ export class Runs {
     await this.#run({ script, flags: [], commit, expected: isRevert ? expected : 'pass or fail', mishap }, conditions)
   }
 
-  /** Deploys from a clone that lacks the latest commit which a host runs. */
-  async #deployOutdated(kind: 'stale' | 'diverged'): Promise<void> {
+  /** Deploys from a clone that lacks the latest commit which a host runs, and would change that host's files. */
+  async #deployOutdated(kind: 'stale' | 'diverged', conditions: Conditions): Promise<void> {
     const { fleet, job, report } = this.#deps
     const { Revisions } = await fleet
       .agent(server)
       .get<{ Revisions: { Revision: string }[] }>(`/v1/status/fleet?token=${managementToken}`)
-    const latest = job.commits.findLastIndex(({ id }) => Revisions.some(({ Revision }) => Revision === id))
-    const earlier = job.commits[latest - 1]
+    const latest = job.commits.findLast(({ id }) => Revisions.some(({ Revision }) => Revision === id))
+    const earlier = latest && job.commits[latest.index - 1]
     if (earlier === undefined) return
+    const files = this.#filesFor(earlier.repository, conditions)
+    const undoes = ({ revision, base, target }: HostFiles): boolean =>
+      revision === latest?.id && base !== undefined && differingPaths(base, target).length > 0
+    if (!files.some(undoes)) return
     job.ssh.reset()
-    const { code, Outcome, output } = await job.deploy(`${await job.clone(kind, earlier.id)} ${deploy}`, [])
-    const isRejected = code === 1 && /does not contain the running|is invalid/.test(output)
-    const hasCopied = job.ssh.connections().length > 0
-    await report(Outcome, output, isRejected && !hasCopied ? [] : [`a ${kind} clone was not rejected`])
+    const name = ['', 'HEAD', 'outdated'][earlier.index % 3] ?? ''
+    const flags = ['-overwrite=*', ...(name === '' ? [] : [name])]
+    const { code, Outcome, output } = await job.deploy(`${await job.clone(kind, earlier.id)} ${deploy}`, flags)
+    const isRejected = code === 1 && Outcome === 'rejected' && job.ssh.connections().length === 0
+    await report(Outcome, output, isRejected ? [] : [`a ${kind} clone was not rejected`])
   }
 
   async #run(plan: Plan, conditions: Conditions): Promise<JobResult> {
@@ -128,22 +173,33 @@ export class Runs {
     const skipped = mishap?.kind === 'skip' ? mishap.host : undefined
     const deployment: Deployment = {
       received: this.#received,
-      target: { ...everywhere(commit.repository), ...(skipped && { [skipped]: before[skipped] }) },
+      target: { ...everywhere(commit.repository, conditions), ...(skipped && { [skipped]: before[skipped] }) },
       history: job.commits.slice(0, commit.index + 1),
       conditions,
     }
+    const files = this.#filesFor(commit.repository, conditions)
     const harmed = harmsOf(before, conditions).map(({ host }) => host)
-    const troubled = hosts.filter(host => harmed.includes(host) || fleet.revisionOn(host) === '')
+    const troubled = hosts.filter(host => harmed.includes(host) || this.#isUnfinished(host))
+    const needRestart = files.filter(({ host, target }) => fleet.needsRestart(host, target)).map(({ host }) => host)
     const skipsData =
       skipped === server && !isSameRepository(declaredData(before[server]), declaredData(commit.repository))
-    await prepare(everywhere(commit.repository), deployment.target)
+    await prepare(everywhere(commit.repository, conditions), deployment.target)
     const { result, violations } = await this.#deploy(plan)
     const connections = job.ssh.connections()
-    for (const { host } of connections.filter(({ hasSucceeded }) => hasSucceeded)) this.#receive(host, commit, result)
+    const reached: Host[] = []
+    for (const { host, onDisk, target } of files) {
+      const now = fleet.filesOn(host)
+      const missing = differingPaths(now, target)
+      if (missing.length > 0 && differingPaths(now, onDisk).length > 0)
+        violations.push(`${host} has got only a part of the commit, without ${missing.join(', ')}`)
+      if (missing.length > 0) continue
+      if (connections.some(one => one.host === host && one.hasSucceeded)) this.#receive(host, commit, result)
+      if (fleet.revisionOn(host) === commit.id) reached.push(host)
+    }
     this.#lastRollback = result.Rollback
     const contacted = [...new Set(connections.map(({ host }) => host))]
-    const reached = hosts.filter(host => fleet.revisionOn(host) === commit.id)
-    const observation = { ...plan, result, deployment, connections, reached, troubled, skipsData, after: this.deployed }
+    const known = { deployment, files, troubled, needRestart, skipsData }
+    const observation = { ...plan, ...known, result, connections, reached, after: this.deployed }
     await report(`${result.Outcome}, and contacted ${contacted.join(', ') || 'no host'}`, result.output, [
       ...violations,
       ...jobViolations(observation),
@@ -163,12 +219,14 @@ export class Runs {
     const violations: string[] = []
     ssh.reset({
       ...(mishap?.kind === 'failed copy' && { failing: mishap.connection }),
+      ...(mishap?.kind === 'slow copy' && { slow: mishap }),
       ...(mishap?.kind === 'interrupt' && { heldAfter: mishap.connection }),
       ...(mishap?.kind === 'second run' && { heldAfter: 0 }),
     })
     let hasEnded = false
     const running = job.deploy(script, [...flags, `-wait=${expected === 'pass' ? longWait : shortWait}`])
     void running.catch(() => undefined).finally(() => (hasEnded = true))
+    const restarts = this.#serveRestarts(() => hasEnded)
     const reaches = async (isReached: () => boolean): Promise<boolean> =>
       (await until('the job connects or ends', () => (hasEnded ? 'ended' : isReached()), 600_000)) === true
     const successes = () => ssh.connections().filter(({ hasSucceeded }) => hasSucceeded).length
@@ -179,6 +237,28 @@ export class Runs {
       if (code !== 1 || !output.includes('is held by')) violations.push(`a second run was not rejected: ${output}`)
       ssh.release()
     }
-    return { result: await running, violations }
+    const [result] = await Promise.all([running, restarts])
+    return { result, violations }
+  }
+
+  /** Restarts each agent for which the job runs `systemctl`, until the job has ended. */
+  async #serveRestarts(hasEnded: () => boolean): Promise<void> {
+    const { job, restart } = this.#deps
+    const restarts = new Map<number, Promise<void>>()
+    const serve = (): boolean => {
+      const wasLast = hasEnded()
+      for (const [at, { host, isRestart }] of job.ssh.connections().entries()) {
+        if (!isRestart || restarts.has(at)) continue
+        const done = restart(host, () => {
+          job.ssh.endRestart(at + 1)
+        })
+        restarts.set(at, done)
+        // The error is thrown below.
+        done.catch(() => undefined)
+      }
+      return wasLast
+    }
+    await until('the job ends', serve, 700_000)
+    await Promise.all(restarts.values())
   }
 }

@@ -1,7 +1,7 @@
 /** Draws the steps of a run. They depend only on the seed, and not on what the job does. */
 import { seeded } from '../../../support/seeded.js'
 import { Choices, Draft, NoChoice } from './draft.js'
-import { firstRepository, harmfulEdits, harmlessEdits } from './edits.js'
+import { firstRepository, handEdits, harmfulEdits, harmlessEdits } from './edits.js'
 import {
   decidingChecks,
   everywhere,
@@ -11,17 +11,36 @@ import {
   instancesOf,
   isDrained,
   keyOf,
+  presentHosts,
   type Conditions,
   type Instance,
 } from './health.js'
 import { declaredNames } from './removals.js'
-import { aliasTarget, changedNames, checkId, hosts, type Check, type Host, type Repository } from './repository.js'
+import {
+  aliasTarget,
+  changedNames,
+  checkId,
+  declaredData,
+  hasFleetFile,
+  isSameRepository,
+  isWellFormed,
+  loadedBy,
+  permanentHosts,
+  placeholderOf,
+  spare,
+  type Check,
+  type Host,
+  type Repository,
+} from './repository.js'
 
 export type Outcome = 'pass' | 'fail' | 'pass or fail'
 
 /** What distinguishes a run from a plain `muster deploy` with the flags that its commit needs. */
 export type Mishap =
-  | { readonly kind: 'stale' | 'diverged' | 'second run' | 'no flags' | 'rollback' }
+  | { readonly kind: 'stale' | 'diverged' | 'second run' | 'dry run' | 'rollback' }
+  /** The run may not remove a name, overwrite a file or restart an agent. */
+  | { readonly kind: 'no flags' }
+  | { readonly kind: 'slow copy'; readonly connection: number; readonly bytes: number }
   | { readonly kind: 'skip'; readonly host: Host }
   | { readonly kind: 'failed copy'; readonly connection: number }
   /** The signal follows the end of that connection. */
@@ -38,6 +57,10 @@ export interface JobStep {
 
 export type Step = { readonly title: string } & (
   | { readonly type: 'commit'; readonly repository: Repository; readonly hasTrailers: boolean }
+  | { readonly type: 'squash'; readonly count: number }
+  /** The hosts get the files of the repository, and no revision. */
+  | { readonly type: 'hand edit'; readonly hosts: readonly Host[]; readonly repository: Repository }
+  | { readonly type: 'departure'; readonly signal: NodeJS.Signals; readonly conditions: Conditions }
   | ({ readonly type: 'job' } & JobStep)
   | { readonly type: 'event'; readonly conditions: Conditions }
   | { readonly type: 'restart'; readonly host: Host }
@@ -51,7 +74,7 @@ interface Edited {
   readonly repository: Repository
 }
 
-const instancesIn = (repository: Repository) => instancesOf(everywhere(repository))
+const instancesIn = (repository: Repository, conditions?: Conditions) => instancesOf(everywhere(repository, conditions))
 const without = (keys: readonly string[], ...removed: readonly string[]) => keys.filter(key => !removed.includes(key))
 
 /** Returns the first result that is defined, or undefined if there seems to be none. */
@@ -86,6 +109,10 @@ export class Scenario {
   #suspect: readonly string[] = []
   /** Instances that were drained during the latest job, which therefore has not waited for their checks. */
   #unverified: readonly string[] = []
+  /** The edit by hand that a host may still have. */
+  #byHand: { readonly edited: Edited; readonly names: readonly string[] } | undefined
+  /** Whether the spare has joined, and may lack the files. */
+  #isSpareBare = false
 
   constructor(seed: number) {
     this.choices = new Choices(seeded(seed))
@@ -96,7 +123,11 @@ export class Scenario {
 
   /** Whether every host has the head. */
   get isFinished(): boolean {
-    return this.#oldest === this.#head
+    return this.#oldest === this.#head && this.#byHand === undefined && !this.#isSpareBare
+  }
+
+  get hosts(): readonly Host[] {
+    return presentHosts(this.#conditions)
   }
 
   /** The next job starts with a run that has the mishap. With `isLastRun`, a harmless commit gets no other run. */
@@ -122,7 +153,8 @@ export class Scenario {
     const edited = attempt(() => {
       const { title, repository } = this.#edit(names, fixed)
       const changed = changedNames(fixed, repository)
-      const isDistinct = !changedNames(this.#oldest, fixed).some(name => changed.includes(name))
+      const used = [...changedNames(this.#oldest, fixed), ...(this.#byHand?.names ?? [])]
+      const isDistinct = !used.some(name => changed.includes(name))
       // Maintenance mode belongs to an ID, which the model does not track.
       const endsDrain =
         changed.includes(aliasTarget) && this.#conditions.drained.some(key => key.startsWith(aliasTarget))
@@ -166,12 +198,77 @@ export class Scenario {
     return true
   }
 
+  /** Squashes the last commits, which every host has, and deploys the result. */
+  deploySquash(): void {
+    const count = this.choices.pick([1, 2, 3])
+    this.steps.push({ type: 'squash', title: `squash the last ${count} commits`, count })
+    this.#planned &&= { ...this.#planned, isLastRun: false }
+    this.runJob()
+  }
+
+  /** Makes one of these edits on some hosts, and not in the repository. Returns false if none of them applies. */
+  editByHand(names: readonly EditName[] = handEdits): boolean {
+    const head = this.#head
+    const edited = this.#harmless(names, 1)
+    if (edited === undefined || !isSameRepository(declaredData(head), declaredData(edited.repository))) return false
+    const { title, repository } = edited
+    const affected = this.hosts.filter(host => !isSameRepository(loadedBy(head, host), loadedBy(repository, host)))
+    if (affected.length === 0) return false
+    const hosts = this.choices.chance(0.5) ? affected : [this.choices.pick(affected)]
+    this.#suspect = [
+      ...this.#suspect,
+      ...this.#editedAndFailing(head, repository),
+      ...this.#editedAndFailing(repository, head),
+    ]
+    this.#byHand = { edited, names: changedNames(head, repository) }
+    this.#previous = undefined
+    this.steps.push({ type: 'hand edit', title: `by hand on ${hosts.join(', ')}: ${title}`, hosts, repository })
+    return true
+  }
+
+  /** Commits the last edit by hand, which is then no drift. No other commit may have followed that edit. */
+  deployHandEdit(): void {
+    if (this.#byHand === undefined) throw new Error('nothing was edited by hand')
+    const { title, repository } = this.#byHand.edited
+    this.#commit({ title: `as by hand: ${title}`, repository })
+    this.runJob()
+  }
+
+  /** Starts the spare on a new machine. Without `deploy.json5`, a commit has to give it a directory. */
+  addSpare(): void {
+    this.#event(`${spare} joins`, { absent: [] })
+    this.#isSpareBare = true
+    this.#previous = undefined
+    if (this.choices.chance(0.25)) {
+      const repository = [{ ...new Draft([], this.choices).newDocument(), directory: 'common' } as const]
+      this.steps.push({ type: 'hand edit', title: `by hand on ${spare}: add a document`, hosts: [spare], repository })
+      this.planMishap({ kind: 'no flags' })
+    }
+    if (hasFleetFile(this.#head)) return
+    this.#commit({ title: `add ${spare}`, repository: [...this.#head, placeholderOf(spare)] })
+    this.runJob()
+  }
+
+  /** Destroys the machine of the spare, and deletes its directory if it has one. */
+  removeSpare(signal: NodeJS.Signals): void {
+    const { down, drained } = this.#conditions
+    const elsewhere = (keys: readonly string[]) => keys.filter(key => !key.endsWith(spare))
+    this.#conditions = { ...this.#conditions, down: elsewhere(down), drained: elsewhere(drained), absent: [spare] }
+    this.#retainSuspects(this.#suspect)
+    this.#previous = undefined
+    this.steps.push({ type: 'departure', title: `${spare} ends with ${signal}`, signal, conditions: this.#conditions })
+    const repository = this.#head.filter(({ directory }) => directory !== spare)
+    if (repository.length === this.#head.length) return
+    this.#commit({ title: `remove ${spare}`, repository })
+    this.runJob()
+  }
+
   /**
    * No job can tell whether an edited check fails because of the edit. While such a check fails, the job may therefore
    * fail for a harmless commit too. It must pass once the instance has recovered.
    */
   runJob(): void {
-    const instances = instancesIn(this.#head)
+    const instances = instancesIn(this.#head, this.#conditions)
     const harms = this.#harms(this.#head)
     const blocking = instances.filter(one => this.#suspect.includes(one.key) && !isDrained(one, this.#conditions))
     this.#unverified = instances.filter(one => isDrained(one, this.#conditions)).map(({ key }) => key)
@@ -180,7 +277,9 @@ export class Scenario {
     this.#planned = undefined
     const run = (expected: Outcome, reason: string): void => {
       if (planned !== undefined) this.#job(expected, reason, planned.mishap)
-      if (expected !== 'pass' || planned?.isLastRun !== true) this.#job(expected, reason)
+      // A slow run does all that a plain one does.
+      const isLastRun = planned?.mishap.kind === 'slow copy' || (expected === 'pass' && planned?.isLastRun === true)
+      if (!isLastRun) this.#job(expected, reason)
     }
     if (harms.some(({ isVerifiable }) => isVerifiable)) run('fail', 'the commit is harmful')
     else if (harms.length > 0) run('pass or fail', 'no host can verify the harm')
@@ -198,7 +297,9 @@ export class Scenario {
   failInstance(key?: string): void {
     const related = this.#harm === undefined ? [] : [aliasTarget, ...this.#pendingNames()]
     const { down } = this.#conditions
-    const candidates = instancesIn(this.#head).filter(one => !related.includes(one.service.name))
+    const candidates = instancesIn(this.#head, this.#conditions).filter(
+      one => !related.includes(one.service.name) && !(this.#isSpareBare && one.host === spare),
+    )
     const keys = without(
       candidates.map(one => one.key),
       ...down,
@@ -214,17 +315,17 @@ export class Scenario {
     this.#event(`drain ${key}`, { drained: [...without(this.#conditions.drained, key), key] })
   }
 
-  restart(host = this.choices.pick(hosts)): void {
-    // The restart would apply the setting.
-    if (this.#head.some(one => one.type === 'bad file' && one.defect === 'needs a restart')) return
+  restart(host = this.choices.pick(this.hosts)): void {
     this.steps.push({ type: 'restart', title: `restart ${host}`, host })
   }
 
   /** Adds something that happens between two deployments. */
   drawEvent(): void {
-    const { choices } = this
+    const { choices, hosts } = this
     const { down, drained, primary } = this.#conditions
-    const onAgents = instancesIn(this.#head).flatMap(({ key, node, host }) => (node === host ? key : []))
+    const onAgents = instancesIn(this.#head, this.#conditions).flatMap(({ key, node, host }) =>
+      node === host ? key : [],
+    )
     const undrainable = drained.filter(key => [...hosts, ...onAgents].includes(key))
     const kind = choices.pick(['fail', 'fail', 'drain', 'drain', 'restart', 'failover', 'job'])
     // The more instances are down or drained, the more likely one of them returns.
@@ -239,19 +340,21 @@ export class Scenario {
     else if (kind === 'restart') this.restart()
     else if (kind === 'job') this.runJob()
     else {
-      const host = choices.pick(hosts.filter(one => one !== primary))
+      const host = choices.pick(permanentHosts.filter(one => one !== primary))
       this.#event(`${host} becomes the primary`, { primary: host })
     }
   }
 
   #harms(repository: Repository) {
-    return harmsOf(everywhere(repository), this.#conditions)
+    return harmsOf(everywhere(repository, this.#conditions), this.#conditions)
   }
 
-  /** The definitions that the commits since the oldest one have changed or harmed. */
+  /** The definitions that may differ between the hosts, or are harmed. */
   #pendingNames(): readonly string[] {
     const harmed = this.#harms(this.#head).map(({ definition }) => definition.name)
-    return [...changedNames(this.#oldest, this.#head), ...harmed]
+    // Only that file makes the bare spare a host.
+    const forSpare = this.#isSpareBare ? ['deploy.json5'] : []
+    return [...changedNames(this.#oldest, this.#head), ...harmed, ...(this.#byHand?.names ?? []), ...forSpare]
   }
 
   #edit(names: readonly EditName[], repository: Repository): Edited {
@@ -262,7 +365,7 @@ export class Scenario {
       const copies = draft.definitions.filter(one => one.name === changed)
       return `${changed} in ${copies.map(({ directory }) => directory).join(' and ') || 'no directory'}`
     })
-    if (subjects.length === 0) throw new NoChoice()
+    if (subjects.length === 0 || !isWellFormed(draft.definitions)) throw new NoChoice()
     return { title: `${name} (${subjects.join(', ')})`, repository: draft.definitions }
   }
 
@@ -286,14 +389,15 @@ export class Scenario {
 
   #isHarmless(before: Repository, after: Repository): boolean {
     const harmed = (repository: Repository) =>
-      this.#harms(repository)
+      harmsOf(everywhere(repository), this.#conditions)
         .map(({ host, definition }) => keyOf(definition.name, host))
         .sort()
         .join()
-    return harmed(before) === harmed(after) && !addsCriticalCheck(before, after)
+    return isWellFormed(after) && harmed(before) === harmed(after) && !addsCriticalCheck(before, after)
   }
 
-  #commit({ title, repository }: Edited): void {
+  /** The instances with a failing check that `after` has added or edited. */
+  #editedAndFailing(before: Repository, after: Repository): readonly string[] {
     const definitionOf = ({ key, service }: Instance, check: Check): string => {
       const scriptDirectory = check.script?.isShared === false ? service.directory : ''
       return JSON.stringify([
@@ -305,12 +409,17 @@ export class Scenario {
         { ...check, script: check.script?.name },
       ])
     }
-    const known = instancesIn(this.#head).flatMap(one => one.service.checks.map(check => definitionOf(one, check)))
-    const edited = instancesIn(repository).filter(one =>
+    const known = instancesIn(before).flatMap(one => one.service.checks.map(check => definitionOf(one, check)))
+    const edited = instancesIn(after).filter(one =>
       failingChecks(one, this.#conditions).some(check => !known.includes(definitionOf(one, check))),
     )
+    return edited.map(({ key }) => key)
+  }
+
+  #commit({ title, repository }: Edited): void {
+    const edited = this.#editedAndFailing(this.#head, repository)
     this.#head = repository
-    this.#retainSuspects([...this.#suspect, ...edited.map(({ key }) => key)])
+    this.#retainSuspects([...this.#suspect, ...edited])
     const hasTrailers = this.#planned?.mishap.kind !== 'no flags' && this.#manners.chance(0.6)
     this.steps.push({ type: 'commit', title: `commit: ${title}`, repository, hasTrailers })
   }
@@ -338,7 +447,10 @@ export class Scenario {
     const outcome = `${expected === 'pass or fail' ? 'may' : 'must'} ${expected}`
     const title = `run the job (${manner.filter(Boolean).join(', ') || 'plain'}), which ${outcome}: ${reason}`
     this.steps.push({ type: 'job', title, expected, clone, rewritesFiles, mishap })
-    if (expected === 'pass' && mishap === undefined) this.#oldest = this.#head
+    if (expected !== 'pass' || (mishap !== undefined && mishap.kind !== 'slow copy')) return
+    this.#oldest = this.#head
+    this.#byHand = undefined
+    this.#isSpareBare = false
   }
 }
 
