@@ -158,10 +158,12 @@ export class Fleet {
 
   async #addAgent(host: Host): Promise<ClusterAgent> {
     const root = path.join(this.directory, host)
-    // One machine was prepared by hand. The others have no deployed directory yet.
+    // One machine was prepared by hand. The others have only what the package creates.
     const configDirs =
       host === 'client1' ? ['common', `hosts/${host}`].map(name => path.join(this.targetOn(host), name)) : []
-    for (const directory of [...configDirs, path.join(root, 'up')]) fs.mkdirSync(directory, { recursive: true })
+    const packaged = ['common', 'hosts'].map(name => path.join(this.targetOn(host), name))
+    for (const directory of [...packaged, ...configDirs, path.join(root, 'up')])
+      fs.mkdirSync(directory, { recursive: true })
     const tokens = {
       default: defaultToken,
       agent: managementToken,
@@ -178,6 +180,7 @@ export class Fleet {
         'agent.json': {
           acl: { enabled: true, default_policy: 'deny', tokens },
           enable_local_script_checks: true,
+          dns_config: { udp_answer_limit: hosts.length },
           // On a busy machine, a start can take longer than the default.
           restart_grace: '3m',
           ...(host !== server && { retry_join: [this.agent(server).address], retry_interval: '1s' }),
