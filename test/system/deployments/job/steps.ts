@@ -212,7 +212,8 @@ export class Scenario {
     const edited = this.#harmless(names, 1)
     if (edited === undefined || !isSameRepository(declaredData(head), declaredData(edited.repository))) return false
     const { title, repository } = edited
-    const affected = this.hosts.filter(host => !isSameRepository(loadedBy(head, host), loadedBy(repository, host)))
+    const deployed = this.hosts.filter(host => host !== spare || !this.#isSpareBare)
+    const affected = deployed.filter(host => !isSameRepository(loadedBy(head, host), loadedBy(repository, host)))
     if (affected.length === 0) return false
     const hosts = this.choices.chance(0.5) ? affected : [this.choices.pick(affected)]
     this.#suspect = [
