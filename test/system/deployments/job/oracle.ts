@@ -8,7 +8,6 @@ import {
   harmsOf,
   instancesOf,
   isDrained,
-  isServing,
   keyOf,
   presentHosts,
   servedNames,
@@ -144,9 +143,11 @@ function orderViolations(observation: JobObservation): readonly string[] {
     return ['a stage has followed a failed copy']
   if (mishap?.kind === 'dry run')
     return stageViolations({ files, troubled, stages: result.Stages, canVerify: () => true })
-  const unverifiable = instancesOf(target).filter(one => !isServing(one, conditions))
+  // A drained instance runs its checks too, so it verifies a change if they succeed.
+  const failing = instancesOf(target).filter(one => failingChecks(one, conditions).length > 0)
+  const isHarmed = uncertainIn(target, conditions)
   const canVerify = (host: Host, service: string): boolean =>
-    !conditions.drained.includes(host) && !unverifiable.some(({ key }) => key === keyOf(service, host))
+    !isHarmed(host, service) && !failing.some(({ key }) => key === keyOf(service, host))
   return stageViolations({ files, troubled, stages: result.Stages.slice(0, lastStage + 1), canVerify })
 }
 
