@@ -8,7 +8,16 @@ import { everywhere, harmsOf, presentHosts, type Conditions, type Deployed } fro
 import type { Commit, Job, JobResult } from './job.js'
 import { jobViolations } from './oracle.js'
 import { deployedBy, namesAtRisk, type Deployment, type Received } from './removals.js'
-import { byHost, declaredData, hosts, isSameRepository, server, type Host, type Repository } from './repository.js'
+import {
+  byHost,
+  declaredData,
+  hosts,
+  isInvalid,
+  isSameRepository,
+  server,
+  type Host,
+  type Repository,
+} from './repository.js'
 import type { JobStep, Mishap, Outcome } from './steps.js'
 
 /** Only a hang reaches this. */
@@ -152,7 +161,7 @@ export class Runs {
       .agent(server)
       .get<{ Revisions: { Revision: string }[] }>(`/v1/status/fleet?token=${managementToken}`)
     const latest = job.commits.findLast(({ id }) => Revisions.some(({ Revision }) => Revision === id))
-    const earlier = latest && job.commits[latest.index - 1]
+    const earlier = job.commits.slice(0, latest?.index ?? 0).findLast(({ repository }) => !isInvalid(repository))
     if (earlier === undefined) return
     const files = this.#filesFor(earlier.repository, conditions)
     const undoes = ({ revision, base, target }: HostFiles): boolean =>
