@@ -8,7 +8,7 @@ import { harmsOf, initialConditions, instancesOf, presentHosts, servedNames, typ
 import { Job } from './job.js'
 import { Lookups } from './lookups.js'
 import { assertSettled } from './oracle.js'
-import { spare, type Host, type Repository } from './repository.js'
+import { byHost, spare, type Host, type Repository } from './repository.js'
 import { Runs } from './runs.js'
 import type { Step } from './steps.js'
 
@@ -72,7 +72,7 @@ class Run {
       case 'squash':
         return this.#job.squash(step.count)
       case 'hand edit':
-        for (const host of step.hosts) await this.#editByHand(host, step.repository)
+        await this.#editByHand(step.hosts, step.repository)
         break
       case 'departure':
         await this.#lookUpUntil([{ ...this.#runs.deployed, [spare]: [] }], step.conditions)
@@ -128,11 +128,14 @@ class Run {
     })
   }
 
-  async #editByHand(host: Host, repository: Repository): Promise<void> {
+  async #editByHand(hosts: readonly Host[], repository: Repository): Promise<void> {
     const fleet = this.#fleet
-    await this.#prepare([{ ...this.#runs.deployed, [host]: repository }])
-    this.#runs.editedByHand(host, repository)
-    editByHand(fleet.targetOn(host), filesOn(host, repository, fleet.addresses))
+    const { deployed } = this.#runs
+    await this.#prepare([byHost(host => (hosts.includes(host) ? repository : deployed[host]))])
+    for (const host of hosts) {
+      this.#runs.editedByHand(host, repository)
+      editByHand(fleet.targetOn(host), filesOn(host, repository, fleet.addresses))
+    }
   }
 
   #log(text: string): void {
