@@ -46,7 +46,7 @@ export async function withCommit<Result>(
     const directory = request.directory === undefined ? await nearestFleet(trees, id, named, cwd) : named
     const layout = await Layout.read(trees.sourceOf(id), directory)
     if (layout === undefined) throw noFleet(id, directory)
-    return await work({ git, id, isFixed, layout, filesIn: filesOfBases(trees, directory) })
+    return await work({ git, id, isFixed, layout, filesIn: filesOfBases(git, trees, layout) })
   } finally {
     git.close()
   }
@@ -114,14 +114,23 @@ function ancestorsOf(directory: string, paths: typeof path = path): readonly str
   return parent === directory ? [directory] : [directory, ...ancestorsOf(parent, paths)]
 }
 
-/** A fleet that has moved into a subdirectory is further up in its earlier commits. */
-function filesOfBases(trees: Trees, directory: string): OpenCommit['filesIn'] {
-  const layoutOf = memoize(async (commit: string): Promise<Layout | undefined> => {
-    for (const one of ancestorsOf(directory, path.posix)) {
-      const layout = await Layout.read(trees.sourceOf(commit), one)
-      if (layout !== undefined) return layout
+/** A fleet that has moved is where its cluster ID was in an earlier commit, or else further up. */
+function filesOfBases(git: Git, trees: Trees, { directory, file }: Layout): OpenCommit['filesIn'] {
+  const withClusterId = async (commit: string): Promise<Layout | undefined> => {
+    if (file?.cluster_id === undefined) return undefined
+    const names = (await git.run(['ls-tree', '-r', '-z', '--name-only', '--full-tree', commit])).split('\0')
+    for (const name of names.filter(one => path.posix.basename(one) === fleetFileName)) {
+      const parent = path.posix.dirname(name)
+      const layout = isAgentDirectory(parent) ? undefined : await Layout.read(trees.sourceOf(commit), parent)
+      if (layout?.file?.cluster_id === file.cluster_id) return layout
     }
     return undefined
+  }
+  const layoutOf = memoize(async (commit: string): Promise<Layout | undefined> => {
+    const source = trees.sourceOf(commit)
+    let layout = (await Layout.read(source, directory)) ?? (await withClusterId(commit))
+    for (const one of ancestorsOf(directory, path.posix).slice(1)) layout ??= await Layout.read(source, one)
+    return layout
   })
   return async (commit, host) => {
     try {

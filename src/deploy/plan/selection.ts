@@ -99,7 +99,7 @@ const noHosts = (hasFleetFile: boolean): MusterError =>
   hasFleetFile
     ? invalid(
         'the fleet has no hosts, because no running agent loads the deployed directories',
-        'install the package on the machines, or start each agent with -config-dir for common and for hosts/NAME; if the agents are down, name their hosts with -first',
+        'install the package on the machines, or start each agent with -config-dir for common and for hosts/NAME; if the agents are down, name their hosts with -first; an agent of an older release needs a directory in hosts',
       )
     : invalid(
         'the commit has no directory hosts/NAME',

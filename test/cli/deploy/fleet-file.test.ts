@@ -70,6 +70,17 @@ t.test('fleets share a repository, and each belongs to its cluster', async t => 
   t.match(await deploy(['-dry-run', '-dir=repo/infra/prod'], { clone: '.' }), { code: 0, out: /No changes/ })
 })
 
+t.test('a fleet that has moved is compared with its previous directory', async t => {
+  const files = below('production', { 'deploy.json5': { cluster_id: 'one' }, 'common/web.json': web(1) })
+  const { workspace, deploy, stages } = await start(t, files, { members: ['a', 'b', 'c'], hasManifests: true })
+  await deploy([localCopy, '-dir=production'])
+  await workspace.sh('git mv production prod')
+  await workspace.commit({ 'prod/common/web.json': web(2) })
+  t.equal(await stages(['-dir=prod']), 'a bc')
+  await workspace.commit({ 'prod/common/web.json': {} })
+  t.match(await stages(['-dir=prod']), /^would-lose-names/)
+})
+
 t.test('-init writes a fleet that can be deployed, and changes nothing when it is repeated', async t => {
   const { workspace, deploy, responses } = await start(t, {}, { members: ['a'], hasManifests: true })
   responses['GET /v1/agent/self'] = { body: { Config: { NodeName: 'a' }, DebugConfig: { ACLsEnabled: true } } }
