@@ -2,6 +2,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { revisionFileName } from '../../config/index.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
 import { listAtMost } from '../../lib/text/list-at-most.js'
 import { writeFiles } from '../checkout/write-files.js'
 import type { Access, Failure, Machines } from '../copy/index.js'
@@ -12,6 +14,11 @@ import type { Cluster } from './ports.js'
 import { readDisk } from './survey.js'
 
 const maxNamedFiles = 10
+/**
+ * How long other programs get to notice a changed file, in ms. The commit ID makes the checks run, and they must test
+ * the new file's effect. `muster template` notices a source within a second.
+ */
+const pickUpMs = 3000
 
 export interface CopyDeps {
   readonly commit: string
@@ -42,8 +49,15 @@ export async function copyHost(compared: ComparedHost, deps: CopyDeps): Promise<
     (await compareDisk(compared, undefined, deps))
     ?? (await copy('files', files, ''))
     ?? (await compareDisk(compared, files, deps))
-  return failure ?? copy('revision', isPartial ? noFiles : files, `${commit}\n`)
+  if (failure !== undefined) return failure
+  if (cluster !== undefined && mayBeReadByOthers(compared)) await pause(commandClock, pickUpMs, signal)
+  return copy('revision', isPartial ? noFiles : files, `${commit}\n`)
 }
+
+/** Whether the host has a service, and gets a file that its agent does not load. */
+const mayBeReadByOthers = ({ host, comparison }: ComparedHost): boolean =>
+  host.changes.risks.services.size > 0
+  && (host.hasStrayFiles || comparison.changes.some(({ row }) => row.Kind === 'file'))
 
 export const restartHost = ({ host: { name, files } }: ComparedHost, deps: CopyDeps): Promise<Failure | undefined> =>
   withSource(name, deps.access.restartCommand === undefined ? noFiles : files, `${deps.commit}\n`, deps, source =>

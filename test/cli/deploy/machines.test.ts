@@ -111,6 +111,14 @@ t.test('only a host that has a tag from a check proves a change for that tag', a
   t.equal(await stages(), 'a bc', 'a written tag needs no proof of its own')
 })
 
+t.test('other programs get time to read a changed file before the commit ID arrives', async t => {
+  const { workspace, deploy } = await deployed(t, { 'common/lb.ctmpl': '1', 'hosts/a/web.json': web(1) }, ['a'])
+  await workspace.commit({ 'common/lb.ctmpl': '2' })
+  await deploy([`${localCopy}; '${process.execPath}' -p 'Date.now()' >> ~/times`])
+  const [, files = 0, revision = 0] = workspace.read('times')?.split('\n').map(Number) ?? []
+  t.ok(revision - files >= 3000)
+})
+
 t.test('a directory reaches its host in the spelling of the agent', async t => {
   const { workspace } = await deployed(t, { 'common/empty.json': {}, 'hosts/A/web.json': web(1) }, ['a'])
   t.equal(workspace.read('machines/a/hosts/a/web.json'), JSON.stringify(web(1)))
