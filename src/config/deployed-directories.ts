@@ -5,6 +5,10 @@ import { sameName } from '../lib/text/same-name.js'
 
 const isHostDirectory = (one: string): boolean => path.basename(path.resolve(one, '..')) === 'hosts'
 
+/** Whether a path ends in `hosts/NODE`. */
+export const isDirectoryOfNode = (one: string, node: string): boolean =>
+  isHostDirectory(one) && sameName(path.basename(path.resolve(one)), node)
+
 /** A node name may be any printable string. */
 const isFileName = (name: string): boolean => /^(?!\.\.?$)[^/\\]+$/.test(name) && Buffer.byteLength(name) <= 255
 
@@ -20,7 +24,7 @@ export function deployedAmong(paths: readonly string[]): readonly string[] {
  */
 export function withDeployed(paths: readonly string[], target: string, node: string): readonly string[] {
   if (!isFileName(node)) return paths
-  if (paths.some(one => isHostDirectory(one) && sameName(path.basename(path.resolve(one)), node))) return paths
+  if (paths.some(one => isDirectoryOfNode(one, node))) return paths
   const given = paths.map(one => canonicalPath(path.resolve(one)))
   const deployed = [path.join(target, 'common'), path.join(target, 'hosts', node)]
   return [...paths, ...deployed.filter(one => !given.includes(canonicalPath(path.resolve(one))))]

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { sameName } from '../../lib/text/same-name.js'
+import { isDirectoryOfNode } from '../../config/index.js'
 import type { Manifest } from '../../model/manifest.js'
 import { scanDirectories } from './scan.js'
 
@@ -37,7 +37,7 @@ export class ManifestReader {
 
   async #scan(): Promise<Manifest> {
     const loaded = this.#configPaths.map(configPath => path.resolve(configPath))
-    const own = loaded.find(directory => isHostDirectory(directory, this.#nodeName))
+    const own = loaded.find(directory => isDirectoryOfNode(directory, this.#nodeName))
     if (own === undefined) return noManifest
     const Directory = path.resolve(own, '../..')
     const Host = path.basename(own)
@@ -46,6 +46,3 @@ export class ManifestReader {
     return { Directory, Host, LoadsCommon, Revision, Files }
   }
 }
-
-const isHostDirectory = (directory: string, nodeName: string): boolean =>
-  sameName(path.basename(directory), nodeName) && path.basename(path.dirname(directory)) === 'hosts'

@@ -116,7 +116,7 @@ function toBase(host: Host, isFirst: boolean, commit: CommitName): Objection | u
       ? warning(`${message}, ${unseen}`)
       : error(
           message,
-          'whoever has deployed that commit must push it; if it is gone for good, name these hosts with -first, which accepts patterns',
+          'the operator who deployed that commit must push it; if it is gone for good, name these hosts with -first, which accepts patterns',
         )
   }
   if (base !== 'none' && !base.isContained) return toUndoing(host, base, commit)
