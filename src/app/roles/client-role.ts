@@ -109,6 +109,10 @@ function openMembership(
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
   const knownAddresses = new KnownAddresses({ dataDir, clock, random, log: log.child('cluster') })
   closers.add('known addresses', () => knownAddresses.close())
+  const restartAsAnother = (): void => {
+    membership.cancelHeartbeats()
+    restart()
+  }
   const membership = new ClientMembership({
     self,
     pool,
@@ -128,8 +132,8 @@ function openMembership(
     onConnected: serversChanged,
     onLeft,
     extendFailures: failures => withKeyringOverride(failures, deps),
-    onCloned: takeNewNodeId({ settings, nodeId, persistence, restart, clock, log }),
-    onDuplicated: giveUpCopiedEnrollment({ settings, restart, log }),
+    onCloned: takeNewNodeId({ settings, nodeId, persistence, restart: restartAsAnother, clock, log }),
+    onDuplicated: giveUpCopiedEnrollment({ settings, restart: restartAsAnother, log }),
     onJoinExhausted: onFatal,
     clock,
     random,

@@ -272,6 +272,11 @@ export class ClientMembership implements Membership, ReadinessSource {
     return this.#stopWith(memberMethods.restart, plan, restartTimeoutMs)
   }
 
+  /** For a clone that is about to restart as another node. A further heartbeat could take over its original's node. */
+  cancelHeartbeats(): void {
+    this.#heartbeats.cancel()
+  }
+
   async close(): Promise<void> {
     this.#closing.abort()
     this.#options.pool.selector.close()
