@@ -80,7 +80,8 @@ const unavailable = (node: string, reason: string, cause?: unknown): MusterError
   new MusterError('MANIFEST_UNAVAILABLE', `the agent of node "${node}" ${reason}`, { status: 503, cause })
 
 function decodeManifest(value: unknown): Manifest {
-  const { Directory, Host, LoadsCommon, Revision, Files } = fieldsOf(value)
+  const { Directory, Host, LoadsCommon, Revision, Files, DNS } = fieldsOf(value)
+  const { Domain, AltDomain, Datacenter, Addresses, Port } = fieldsOf(DNS)
   const files = objectsOf(Files)
   // `common` and `hosts/NODE` are no entries, but are listed if they are unreadable.
   if (files.length > maxManifestEntries + 2) throw manifestTooLarge()
@@ -90,5 +91,12 @@ function decodeManifest(value: unknown): Manifest {
     LoadsCommon: LoadsCommon === true,
     Revision: typeof Revision === 'string' ? Revision : null,
     Files: files.map(file => ({ Path: text(file.Path), Executable: file.Executable === true, Hash: text(file.Hash) })),
+    DNS: {
+      Domain: text(Domain),
+      AltDomain: text(AltDomain),
+      Datacenter: text(Datacenter),
+      Addresses: text(Addresses),
+      Port: Number(Port),
+    },
   }
 }

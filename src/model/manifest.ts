@@ -9,6 +9,16 @@ export interface ManifestFile {
   readonly Hash: string
 }
 
+/** The settings by which clients reach the names that an agent serves. */
+export interface DnsSettings {
+  readonly Domain: string
+  readonly AltDomain: string
+  readonly Datacenter: string
+  /** `addresses.dns` or `client_addr`, as it is written. */
+  readonly Addresses: string
+  readonly Port: number
+}
+
 export interface Manifest {
   /** The absolute parent of `common` and `hosts`. Without deployed directories, it is '' and `Files` is empty. */
   readonly Directory: string
@@ -18,6 +28,8 @@ export interface Manifest {
   /** The trimmed content of `hosts/NODE/REVISION` on disk now; '' if it is empty, and null if it cannot be read. */
   readonly Revision: string | null
   readonly Files: readonly ManifestFile[]
+  /** As the agent runs them. They change only with a restart. */
+  readonly DNS: DnsSettings
 }
 
 /** Directories count too. A response with this many files takes a few milliseconds to encode. */

@@ -2,7 +2,7 @@ import os from 'node:os'
 import { findProtected, isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
 import type { Machine, Membership } from '../../cluster/index.js'
 import { machineInterfaces, type NamedAddress } from '../../config/index.js'
-import { ManifestReader } from '../../deploy/manifest/index.js'
+import { dnsSettingsOf, ManifestReader } from '../../deploy/manifest/index.js'
 import { sourceAddress } from '../../lib/net/source-address.js'
 import { platform } from '../../lib/platform/index.js'
 import type { StartConfig } from '../startup/read-config.js'
@@ -43,7 +43,7 @@ export function openMachine(deps: MachineDeps): Machine {
     watch.close()
   })
   watch.start()
-  const manifests = new ManifestReader(config.settings.nodeName, config.paths)
+  const manifests = new ManifestReader(config.settings.nodeName, config.paths, dnsSettingsOf(config.settings))
   return {
     bootId: platform.bootId(),
     isAddressLost: () => watch.isLost,

@@ -10,24 +10,26 @@ const maxListed = 20
 export function lossLines(losses: readonly Loss[], paint: Paint): string {
   const listed = losses.slice(0, maxListed)
   const lines = listed.flatMap(loss => [
-    `${paint('red', 'Stopped')}: ${printable(`${loss.name} would leave DNS. ${causeOf(loss)}`)}`,
+    `${paint('red', 'Stopped')}: ${printable(descriptionOf(loss))}`,
     ...(loss.isPermanent ? [] : [`  ${printable(adviceFor(loss))}`]),
   ])
-  if (losses.length > maxListed) lines.push(`Another ${losses.length - maxListed} names would leave DNS.`)
-  const trailer = `Allow-Removal: ${losses.map(({ name }) => name).join(', ')}`
+  const names = losses.map(({ name }) => name)
   lines.push(
-    printable(
-      `  If that is intended, pass ${losses.map(({ name }) => flagText('allow-removal', name)).join(' ')}, or end the commit message with the line "${trailer}".`,
-    ),
+    names.length > maxListed
+      ? `Another ${names.length - maxListed} names would leave DNS; -format=json lists all. If that is intended, pass -allow-removal, or end the commit message with the line "Allow-Removal: NAME". Both accept patterns.`
+      : printable(
+          `  If that is intended, pass ${names.map(name => flagText('allow-removal', name)).join(' ')}, or end the commit message with the line "Allow-Removal: ${names.join(', ')}".`,
+        ),
   )
   return lines.map(line => `${line}\n`).join('')
 }
 
-function causeOf({ name, hosts, origin, isPermanent }: Loss): string {
+function descriptionOf({ name, hosts, origin, isPermanent }: Loss): string {
   const where = `${hostList(hosts)}${origin === '' ? '' : ` (${origin})`}`
+  if (name.includes('=')) return `lookups that rely on ${name} would fail. The commit changes that setting on ${where}.`
   if (name.endsWith('.query'))
-    return `After the change on ${where}, that query would be gone or find no healthy instance.`
-  return `The commit takes it away from ${where}, and no other instance ${isPermanent ? 'with that name is healthy' : 'serves it yet'}.`
+    return `${name} would leave DNS. After the change on ${where}, that query would be gone or find no healthy instance.`
+  return `${name} would leave DNS. The commit takes it away from ${where}, and no other instance ${isPermanent ? 'with that name is healthy' : 'serves it yet'}.`
 }
 
 function adviceFor({ gainers, starter }: Loss): string {

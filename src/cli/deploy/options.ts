@@ -46,7 +46,7 @@ export const deployFlags: readonly FlagSpec[] = [
   {
     name: 'allow-removal',
     ...list,
-    help: 'let the commit remove SERVICE with its tags, TAG.SERVICE or NAME.query; may be a pattern',
+    help: 'let the commit remove SERVICE with its tags, TAG.SERVICE, NAME.query, or a DNS setting such as domain=consul; may be a pattern',
   },
   { name: 'restart', type: 'bool', help: 'restart the agents whose changed settings need it, over SSH' },
   { name: 'target', ...single, placeholder: 'DIR', help: `directory on the machines (default ${defaultTarget})` },

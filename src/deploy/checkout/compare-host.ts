@@ -7,7 +7,9 @@ import {
   type Diagnostic,
   type ServiceNames,
 } from '../../config/index.js'
+import type { DnsSettings } from '../../model/manifest.js'
 import { differingPaths, fileAt, ownPrefix, statesOf } from '../layout/host-files.js'
+import { dnsSettingsOf } from '../manifest/dns-settings.js'
 import { declaredNames, type DeclaredNames } from '../plan/declared-names.js'
 import type { Host } from '../plan/types.js'
 import { hostDifference, type HostDifference } from '../stages/host-difference.js'
@@ -23,6 +25,8 @@ export interface HostComparison extends Pick<Compared, 'changes' | 'settings'> {
   readonly difference: HostDifference
   readonly before: DeclaredNames
   readonly after: DeclaredNames
+  /** Undefined for a side whose settings are invalid. */
+  readonly dns: Readonly<Record<keyof Sides, DnsSettings | undefined>>
   readonly sourceOf: Host['sourceOf']
   /** The paths that differ, with {@link ownPrefix}. */
   readonly changedPaths: readonly string[]
@@ -50,6 +54,7 @@ export function compareHost(
   const services = serviceNames(comparison)
   const before = declaredNames(comparison.before)
   const after = declaredNames(comparison.after)
+  const dns = { before: dnsOf(comparison.before), after: dnsOf(comparison.after) }
   const dataPaths = [comparison.before, comparison.after]
     .flatMap(dataPathsOf)
     .map(one => one.replace(`hosts/${name}/`, ownPrefix))
@@ -73,6 +78,7 @@ export function compareHost(
     difference: { ...difference, host },
     before,
     after,
+    dns,
     sourceOf: origin => own.before.sourceOf(origin),
     changedPaths,
     dataPaths,
@@ -81,6 +87,8 @@ export function compareHost(
     ),
   })
 }
+
+const dnsOf = ({ load: { settings } }: ConfigVersion): DnsSettings | undefined => settings && dnsSettingsOf(settings)
 
 function dataPathsOf(version: ConfigVersion): readonly string[] {
   const { objects, access } = version.load.declared

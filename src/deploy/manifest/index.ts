@@ -1,1 +1,2 @@
 export { ManifestReader } from './manifest-reader.js'
+export { dnsSettingsOf } from './dns-settings.js'

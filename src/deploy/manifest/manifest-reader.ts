@@ -1,20 +1,22 @@
 import path from 'node:path'
 import { isDirectoryOfNode } from '../../config/index.js'
-import type { Manifest } from '../../model/manifest.js'
+import type { DnsSettings, Manifest } from '../../model/manifest.js'
 import { scanDirectories } from './scan.js'
 
-const noManifest: Manifest = { Directory: '', Host: '', LoadsCommon: false, Revision: null, Files: [] }
+const noDirectories = { Directory: '', Host: '', LoadsCommon: false, Revision: null, Files: [] }
 
 /** Computes the manifest of this agent. One scan runs at a time, and all requests that wait share the next one. */
 export class ManifestReader {
   readonly #nodeName: string
   readonly #configPaths: readonly string[]
+  readonly #dns: DnsSettings
   #lastScan: Promise<unknown> = Promise.resolve()
   #nextScan: Promise<Manifest> | undefined
 
-  constructor(nodeName: string, configPaths: readonly string[]) {
+  constructor(nodeName: string, configPaths: readonly string[], dns: DnsSettings) {
     this.#nodeName = nodeName
     this.#configPaths = configPaths
+    this.#dns = dns
   }
 
   /**
@@ -38,11 +40,11 @@ export class ManifestReader {
   async #scan(): Promise<Manifest> {
     const loaded = this.#configPaths.map(configPath => path.resolve(configPath))
     const own = loaded.find(directory => isDirectoryOfNode(directory, this.#nodeName))
-    if (own === undefined) return noManifest
+    if (own === undefined) return { ...noDirectories, DNS: this.#dns }
     const Directory = path.resolve(own, '../..')
     const Host = path.basename(own)
     const LoadsCommon = loaded.includes(path.join(Directory, 'common'))
     const { Revision, Files } = await scanDirectories(Directory, Host, LoadsCommon)
-    return { Directory, Host, LoadsCommon, Revision, Files }
+    return { Directory, Host, LoadsCommon, Revision, Files, DNS: this.#dns }
   }
 }

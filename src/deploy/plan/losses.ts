@@ -85,12 +85,16 @@ function removalTest({ hosts, allowedRemovals }: NameFacts): (loss: LostName) =>
 
 export function unusedAllowances({ hosts, allowedRemovals }: Omit<NameFacts, 'live'>): readonly Objection[] {
   if (allowedRemovals.length === 0 || hosts.some(({ isBeforeIncomplete }) => isBeforeIncomplete)) return []
-  const names = [...new Set(hosts.flatMap(({ before }) => namesIn(before)))]
+  const names = [
+    ...new Set(
+      hosts.flatMap(({ before, lostSettings }) => [...namesIn(before), ...lostSettings.map(({ name }) => name)]),
+    ),
+  ]
   return allowedRemovals
     .filter(pattern => !names.some(name => covers(pattern, { name })))
     .map(pattern => ({
       severity: 'warning',
       message: `-allow-removal: no host declares a name that matches ${JSON.stringify(pattern)}`,
-      hint: 'write SERVICE, TAG.SERVICE or NAME.query',
+      hint: 'write SERVICE, TAG.SERVICE, NAME.query, or a setting that the commit changes, as in domain=consul',
     }))
 }

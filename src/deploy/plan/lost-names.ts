@@ -11,13 +11,13 @@ import { Projection, type ProjectedInstance } from './projection.js'
 import type { Host, LiveInstance, LiveServices } from './types.js'
 
 export interface LostName {
-  /** `SERVICE`, `TAG.SERVICE` or `NAME.query` */
+  /** `SERVICE`, `TAG.SERVICE`, `NAME.query`, or `KEY=VALUE` for a setting */
   readonly name: string
   /** The service, if the name is one of its tags. */
   readonly service?: string
   /** Those that take it away. */
   readonly hosts: readonly Host[]
-  /** Where one of their bases declares it. */
+  /** Where one of their bases declares it, or where the commit changes the setting. */
   readonly origin: string
 }
 
@@ -56,7 +56,19 @@ const changedServices = memoizeWeakly((before: DeclaredNames) =>
 export function lostNames(rollout: Rollout, live: LiveServices): readonly LostName[] {
   const search = new Search(rollout, live)
   const lost = [...search.services].flatMap(service => search.lostNamesOf(service))
-  return [...lost, ...search.lostQueries()].sort((a, b) => compareText(a.name, b.name))
+  return [...settingsLostBy(rollout.receiving), ...lost, ...search.lostQueries()].sort((a, b) =>
+    compareText(a.name, b.name),
+  )
+}
+
+/** The clients of an agent may know no other one, so it does not matter which hosts retain a setting. */
+function settingsLostBy(hosts: readonly Host[]): readonly LostName[] {
+  const all = hosts.flatMap(host => host.lostSettings.map(setting => ({ ...setting, host })))
+  return [...grouped(all, ({ name }) => name)].map(([name, same]) => ({
+    name,
+    hosts: same.map(({ host }) => host),
+    origin: same[0]?.origin ?? '',
+  }))
 }
 
 type Selector = <Instance extends LiveInstance>(instances: readonly Instance[]) => readonly Instance[]

@@ -2,6 +2,7 @@ import type { Selectable } from '../../model/queries/select.js'
 import type { HostFiles } from '../layout/host-files.js'
 import type { HostChanges } from '../stages/batches.js'
 import type { DeclaredNames } from './declared-names.js'
+import type { LostSetting } from './lost-settings.js'
 
 /** The commit that a host runs. */
 export interface Base {
@@ -92,6 +93,7 @@ export interface Host extends HostStatus, FileFacts {
   /** Whether `before` is unknown, or lacks what invalid files declare. */
   readonly isBeforeIncomplete: boolean
   readonly after: DeclaredNames
+  readonly lostSettings: readonly LostSetting[]
   /** Returns the position in the fleet's files for an origin in `before`. */
   readonly sourceOf: (origin: string) => string
 }

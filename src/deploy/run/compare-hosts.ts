@@ -7,6 +7,7 @@ import { readBases } from '../git/history.js'
 import { isSurelyId } from '../git/revisions.js'
 import { noFiles, ownPrefix, treeOf, type HostFiles } from '../layout/host-files.js'
 import { Disk } from '../plan/drift.js'
+import { lostSettings } from '../plan/lost-settings.js'
 import { withRunning } from '../plan/running-risks.js'
 import type { DriftedFile, Host } from '../plan/types.js'
 import type { HostChanges } from '../stages/batches.js'
@@ -102,6 +103,8 @@ function hostOf(
   const strayChanges = isUnknown ? ['unknown files'] : stray.map(path => `stray file ${path}`)
   const isData = (path: string): boolean => comparison.dataPaths.some(one => path === one || path.startsWith(`${one}/`))
   const risks = withRunning(changes.risks, services, comparison.before)
+  const { dns, settings } = comparison
+  const runningDns = hasManifest ? disk.manifest.DNS : base && dns.before
   return {
     ...status,
     name,
@@ -123,6 +126,7 @@ function hostOf(
     before: base === undefined && !hasManifest ? undefined : comparison.before,
     isBeforeIncomplete: (base === undefined && strayChanges.length > 0) || comparison.oldDiagnostics.length > 0,
     after: comparison.after,
+    lostSettings: runningDns && dns.after ? lostSettings(runningDns, dns.after, settings) : [],
     sourceOf: comparison.sourceOf,
   }
 }

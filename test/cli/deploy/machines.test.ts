@@ -138,3 +138,24 @@ t.test('a manifest that the servers cannot read stops the deployment, and a deni
   responses['GET /v1/status/manifest/a'] = { status: 403, body: 'Permission denied' }
   t.match(await deploy(['-dry-run']), { code: 0, err: /a: the token may not read the manifest/ })
 })
+
+t.test('a commit may change the domain that the agents run only with consent', async t => {
+  const { workspace, deploy, stages } = await deployed(t)
+  await workspace.commit({ 'common/dns.json': { domain: 'corp', alt_domain: 'new' } })
+  t.equal(await stages(), 'a bc', 'the agents have this domain from another file')
+  await workspace.commit({ 'common/dns.json': { domain: 'consul' } })
+  t.match(await deploy([localCopy]), {
+    code: 2,
+    err: /^Stopped: lookups that rely on domain=corp would fail.* on a, b, c \(common\/dns.json:1\)\.\n/,
+  })
+  t.equal(workspace.read('copies'), undefined)
+  t.match(await deploy(['-dry-run', '-allow-removal=domain=corp']), { code: 0, err: /^$/ })
+  await workspace.commit({}, 'Move\n\nAllow-Removal: domain=corp')
+  t.equal(await stages(), 'a bc')
+})
+
+t.test('without a manifest, the DNS settings of the base count', async t => {
+  const { workspace, stages } = await start(t, { ...threeHosts, 'hosts/b/dns.json': { ports: { dns: 53 } } })
+  await workspace.commit({ 'hosts/b/dns.json': undefined })
+  t.match(await stages(), /^would-lose-names: .*ports.dns=53 would fail.* on b\.\n/s)
+})

@@ -23,6 +23,9 @@ export interface StubOptions {
   readonly hasManifests?: boolean
 }
 
+/** As if a file outside the repository had set the domain. */
+const DNS = { Domain: 'corp', AltDomain: '', Datacenter: 'dc1', Addresses: '127.0.0.1', Port: 8600 }
+
 function manifestOf(machine: string, Host: string) {
   const revisionFile = `hosts/${Host}/REVISION`
   const names = fs.existsSync(machine) ? fs.readdirSync(machine, { recursive: true, encoding: 'utf8' }) : []
@@ -32,7 +35,7 @@ function manifestOf(machine: string, Host: string) {
     .filter(({ Path, stats }) => stats.isFile() && Path !== revisionFile)
     .map(({ Path, stats }) => ({ Path, Executable: (stats.mode & 0o100) !== 0, Hash: hash('sha256', read(Path)) }))
   const Revision = names.includes(revisionFile) ? read(revisionFile).toString().trim() : null
-  return { Directory: '/etc/muster-deploy', Host, LoadsCommon: true, Revision, Files }
+  return { Directory: '/etc/muster-deploy', Host, LoadsCommon: true, Revision, Files, DNS }
 }
 
 function lockResponses(): Record<string, StubResponse> {

@@ -9,6 +9,8 @@ import { isRsyncTemporary, maxManifestBytes, maxManifestEntries } from '../../..
 import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
+const DNS = { Domain: 'consul', AltDomain: '', Datacenter: 'dc1', Addresses: '::1', Port: 53 }
+
 const file = (Path: string, content: string, Executable = false) => ({
   Path,
   Executable,
@@ -19,7 +21,7 @@ const unreadable = (Path: string) => ({ Path, Executable: false, Hash: '' })
 function machine(t: Test, files: Parameters<typeof temporaryDirectory>[1]) {
   const root = temporaryDirectory(t, files)
   const at = (name: string): string => path.join(root, name)
-  return { root, at, reader: new ManifestReader('web1', [at('etc'), at('common/'), at('hosts/Web1')]) }
+  return { root, at, reader: new ManifestReader('web1', [at('etc'), at('common/'), at('hosts/Web1')], DNS) }
 }
 
 void t.test(
@@ -43,6 +45,7 @@ void t.test(
       Directory: root,
       Host: 'Web1',
       LoadsCommon: true,
+      DNS,
       Revision: 'abc',
       Files: [
         file('common/.d.x7GhQ2/large', large),
@@ -56,17 +59,19 @@ void t.test(
 
 void t.test('covers only the directories that the agent loads', async t => {
   const { root, at } = machine(t, { common: { a: '' }, hosts: { web1: { REVISION: '' }, web2: { b: '' } } })
-  t.strictSame(await new ManifestReader('web1', [path.relative('.', at('hosts/web1')), at('x/common')]).read(), {
+  t.strictSame(await new ManifestReader('web1', [path.relative('.', at('hosts/web1')), at('x/common')], DNS).read(), {
     Directory: root,
     Host: 'web1',
     LoadsCommon: false,
+    DNS,
     Revision: '',
     Files: [],
   })
-  t.strictSame(await new ManifestReader('web1', [at('common'), at('hosts/web2'), at('web1')]).read(), {
+  t.strictSame(await new ManifestReader('web1', [at('common'), at('hosts/web2'), at('web1')], DNS).read(), {
     Directory: '',
     Host: '',
     LoadsCommon: false,
+    DNS,
     Revision: null,
     Files: [],
   })
@@ -74,7 +79,14 @@ void t.test('covers only the directories that the agent loads', async t => {
 
 void t.test('a missing directory has no files and no revision', async t => {
   const { root, reader } = machine(t, {})
-  t.strictSame(await reader.read(), { Directory: root, Host: 'Web1', LoadsCommon: true, Revision: null, Files: [] })
+  t.strictSame(await reader.read(), {
+    Directory: root,
+    Host: 'Web1',
+    LoadsCommon: true,
+    Revision: null,
+    Files: [],
+    DNS,
+  })
 })
 
 void t.test('lists links and FIFOs as unreadable, and follows none', needs('POSIX links'), async t => {
@@ -96,7 +108,7 @@ void t.test('lists links and FIFOs as unreadable, and follows none', needs('POSI
 void t.test('the parent of the directories may be a link', needs('POSIX links'), async t => {
   const { at } = machine(t, { real: { hosts: { web1: { a: 'a' } } } })
   fs.symlinkSync(at('real'), at('link'))
-  const { Directory, Files } = await new ManifestReader('web1', [at('link/hosts/web1')]).read()
+  const { Directory, Files } = await new ManifestReader('web1', [at('link/hosts/web1')], DNS).read()
   t.strictSame({ Directory, Files }, { Directory: at('link'), Files: [file('hosts/web1/a', 'a')] })
 })
 

@@ -17,7 +17,14 @@ t.test('a manifest is compared only in what its machine can report', async t => 
     ['a committed name like one of rsync', { Files: [] }, { ...files, common: treeWith('.x.aB3dEf') }, ''],
   ]
   for (const [title, fields, commit, expected] of table) {
-    const disk = new Disk({ Directory: '/d', Host: 'a', LoadsCommon: true, Revision: 'r', Files: [file], ...fields })
+    const disk = new Disk({
+      Directory: '/d',
+      Host: 'a',
+      LoadsCommon: true,
+      Revision: 'r',
+      Files: [file],
+      ...fields,
+    } as Manifest)
     t.equal(
       disk
         .drift(commit, commit)

@@ -94,6 +94,7 @@ export function hostOf(name: string, change: string, fields: Partial<Host> = {})
     before: namesOf(name, from),
     isBeforeIncomplete: false,
     after: namesOf(name, to),
+    lostSettings: [],
     sourceOf: origin => origin,
     absence: undefined,
     isAlive: true,

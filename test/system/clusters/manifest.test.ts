@@ -25,12 +25,13 @@ async function createToken(server: ClusterAgent, SecretID: string, Rules: string
   await server.put(`/v1/acl/token?token=${root}`, { SecretID, Policies: [{ Name: SecretID }] })
 }
 
-const manifestOf = (Directory: string, Host: string) => ({
+const manifestOf = (Directory: string, Host: string, Addresses: string) => ({
   Directory,
   Host,
   LoadsCommon: false,
   Revision: `of ${Host}`,
   Files: [{ Path: `hosts/${Host}/a.json`, Executable: false, Hash: createHash('sha256').update('{}').digest('hex') }],
+  DNS: { Domain: 'consul', AltDomain: '', Datacenter: 'dc1', Addresses, Port: 8600 },
 })
 
 const hostFiles = (host: string) => ({ 'a.json': '{}', 'REVISION': `of ${host}\n` })
@@ -55,9 +56,9 @@ void t.test('with ACLs, any agent returns the manifest of any node to a token th
   await createToken(s1, reader, `${readAgents} key_prefix "" { policy = "read" }`)
 
   for (const agent of cluster.agents)
-    for (const { name } of cluster.agents) {
+    for (const { name, address } of cluster.agents) {
       const { text } = await request(agent, name.toUpperCase(), deployer)
-      t.equal(text, JSON.stringify(manifestOf(target, name)), `${name} through ${agent.name}`)
+      t.equal(text, JSON.stringify(manifestOf(target, name, address)), `${name} through ${agent.name}`)
       for (const token of [reader, '']) t.match(await request(agent, name, token), { status: 403 })
     }
   for (const node of ['c1', 'C1']) t.match(await request(s1, node, withoutClient), { status: 403 }, node)
@@ -82,5 +83,5 @@ void t.test('a single server without ACLs returns its manifest', async t => {
   const flags = [`-config-dir=${target}/hosts/s1`]
   const server = await newCluster(t).add({ name: 's1', role: 'unconfigured', flags })
   await server.start()
-  t.strictSame(await server.get('/v1/status/manifest/s1'), manifestOf(target, 's1'))
+  t.strictSame(await server.get('/v1/status/manifest/s1'), manifestOf(target, 's1', server.address))
 })
