@@ -20,8 +20,11 @@ export const commandOf = (program: string, node = process.execPath): readonly [s
   isMuster(program) ? [node, ...launchArguments(program)] : [program]
 
 /** Resolves with the ms that a command takes, and rejects if it fails. It runs outside the checkout. */
-export async function timeCommand([command, ...args]: readonly [string, ...string[]]): Promise<number> {
+export async function timeCommand(
+  [command, ...args]: readonly [string, ...string[]],
+  cwd = os.tmpdir(),
+): Promise<number> {
   const startedAt = performance.now()
-  await promisify(execFile)(command, args, { cwd: os.tmpdir() })
+  await promisify(execFile)(command, args, { cwd, maxBuffer: Infinity })
   return performance.now() - startedAt
 }
