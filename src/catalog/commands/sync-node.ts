@@ -122,7 +122,7 @@ const asMember =
   <Result>({ id, node, address }: NodeData, command: CatalogCommand<Result>): CatalogCommand<Result> =>
   state => {
     const member = state.members.get(id)
-    if (member === undefined || member.state === 'left') return command(state)
+    if (member === undefined) return command(state)
     const { info } = member
     return info.name === node && info.address === address ? command(state) : { rejection: nodeIdInUse(info) }
   }

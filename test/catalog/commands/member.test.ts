@@ -102,6 +102,8 @@ void t.test("a sync does not rename or readdress a member's node", async t => {
   t.equal(await sync('other', web.address), 'CLUSTER_ID_IN_USE')
   t.equal(await sync('web', '192.0.2.9'), 'CLUSTER_ID_IN_USE')
   t.equal(await sync('web', web.address), 'synced')
+  await catalog.execute(memberLeft(web.id, hours(1)))
+  t.equal(await sync('web', '192.0.2.9'), 'CLUSTER_ID_IN_USE', 'no failure detection would cover that node')
 })
 
 void t.test('a member is not marked as failed if it has a marker or has left, also in a race', async t => {
