@@ -134,13 +134,14 @@ export class Fleet {
     fs.rmSync(path.join(this.directory, host), { recursive: true })
   }
 
-  async #command(host: Host, ...args: readonly string[]): Promise<void> {
+  async #command(host: Host, name: string, ...args: readonly string[]): Promise<void> {
     const { code, out, err } = await commandLine([
-      ...args,
+      name,
       `-http-addr=${this.agent(host).url}`,
       `-token=${managementToken}`,
+      ...args,
     ])
-    if (code !== 0) throw new Error(`muster ${args.join(' ')} on ${host} exited with ${code}: ${out}${err}`)
+    if (code !== 0) throw new Error(`muster ${name} ${args.join(' ')} on ${host} exited with ${code}: ${out}${err}`)
   }
 
   #maintain(key: string, flag: string): Promise<void> {
