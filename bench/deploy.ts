@@ -109,6 +109,6 @@ function manifestOf(Host: string, files: Files, Revision: string): Manifest {
       Executable: false,
       Hash: hash('sha256', text),
     }))
-  const DNS = { Domain: 'consul', AltDomain: '', Datacenter: 'dc1', Addresses: '127.0.0.1', Port: 8600 }
+  const DNS = { Running: {}, AfterRestart: {} }
   return { Directory: '/etc/muster-deploy', Host, LoadsCommon: true, Revision, Files, DNS }
 }

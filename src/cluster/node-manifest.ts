@@ -3,7 +3,7 @@ import type { CatalogReads } from '../catalog/index.js'
 import { text } from '../lib/data/field-values.js'
 import { fieldsOf, objectsOf } from '../lib/data/plain-data.js'
 import { errorCode, MusterError } from '../lib/errors.js'
-import { manifestTooLarge, maxManifestEntries, type Manifest } from '../model/manifest.js'
+import { dnsKeys, manifestTooLarge, maxManifestEntries, type DnsSettings, type Manifest } from '../model/manifest.js'
 import { lanAddress } from './addresses.js'
 import { agentAt } from './agent-at.js'
 import { openToServers } from './rpc-requirements.js'
@@ -81,7 +81,7 @@ const unavailable = (node: string, reason: string, cause?: unknown): MusterError
 
 function decodeManifest(value: unknown): Manifest {
   const { Directory, Host, LoadsCommon, Revision, Files, DNS } = fieldsOf(value)
-  const { Domain, AltDomain, Datacenter, Addresses, Port } = fieldsOf(DNS)
+  const { Running, AfterRestart } = fieldsOf(DNS)
   const files = objectsOf(Files)
   // `common` and `hosts/NODE` are no entries, but are listed if they are unreadable.
   if (files.length > maxManifestEntries + 2) throw manifestTooLarge()
@@ -91,12 +91,9 @@ function decodeManifest(value: unknown): Manifest {
     LoadsCommon: LoadsCommon === true,
     Revision: typeof Revision === 'string' ? Revision : null,
     Files: files.map(file => ({ Path: text(file.Path), Executable: file.Executable === true, Hash: text(file.Hash) })),
-    DNS: {
-      Domain: text(Domain),
-      AltDomain: text(AltDomain),
-      Datacenter: text(Datacenter),
-      Addresses: text(Addresses),
-      Port: Number(Port),
-    },
+    DNS: { Running: decodeSettings(Running), AfterRestart: decodeSettings(AfterRestart) },
   }
 }
+
+const decodeSettings = (value: unknown): DnsSettings =>
+  Object.fromEntries(dnsKeys.map(key => [key, [fieldsOf(value)[key] ?? []].flat().map(text)]))

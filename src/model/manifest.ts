@@ -9,15 +9,12 @@ export interface ManifestFile {
   readonly Hash: string
 }
 
-/** The settings by which clients reach the names that an agent serves. */
-export interface DnsSettings {
-  readonly Domain: string
-  readonly AltDomain: string
-  readonly Datacenter: string
-  /** `addresses.dns` or `client_addr`, as it is written. */
-  readonly Addresses: string
-  readonly Port: number
-}
+/** The config keys by which clients reach the names that an agent serves. */
+export const dnsKeys = ['domain', 'alt_domain', 'datacenter', 'addresses.dns', 'ports.dns', 'recursors'] as const
+export type DnsKey = (typeof dnsKeys)[number]
+
+/** The values of each key. A key is missing if they are unknown. */
+export type DnsSettings = Readonly<Partial<Record<DnsKey, readonly string[]>>>
 
 export interface Manifest {
   /** The absolute parent of `common` and `hosts`. Without deployed directories, it is '' and `Files` is empty. */
@@ -28,8 +25,7 @@ export interface Manifest {
   /** The trimmed content of `hosts/NODE/REVISION` on disk now; '' if it is empty, and null if it cannot be read. */
   readonly Revision: string | null
   readonly Files: readonly ManifestFile[]
-  /** As the agent runs them. They change only with a restart. */
-  readonly DNS: DnsSettings
+  readonly DNS: Readonly<Record<'Running' | 'AfterRestart', DnsSettings>>
 }
 
 /** Directories count too. A response with this many files takes a few milliseconds to encode. */

@@ -43,7 +43,10 @@ export function openMachine(deps: MachineDeps): Machine {
     watch.close()
   })
   watch.start()
-  const manifests = new ManifestReader(config.settings.nodeName, config.paths, dnsSettingsOf(config.settings))
+  const manifests = new ManifestReader(config.settings.nodeName, config.paths, () => {
+    const { settings = config.settings, lastReload } = agent() ?? {}
+    return { Running: dnsSettingsOf(settings), AfterRestart: dnsSettingsOf(settings, lastReload?.needsRestart) }
+  })
   return {
     bootId: platform.bootId(),
     isAddressLost: () => watch.isLost,

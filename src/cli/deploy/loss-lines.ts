@@ -26,7 +26,13 @@ export function lossLines(losses: readonly Loss[], paint: Paint): string {
 
 function descriptionOf({ name, hosts, origin, isPermanent }: Loss): string {
   const where = `${hostList(hosts)}${origin === '' ? '' : ` (${origin})`}`
-  if (name.includes('=')) return `lookups that rely on ${name} would fail. The commit changes that setting on ${where}.`
+  if (name.includes('=')) {
+    const cause =
+      origin === ''
+        ? `No deployed file retains that setting on ${where}`
+        : `The commit changes that setting on ${where}`
+    return `lookups that rely on ${name} would fail. ${cause}.`
+  }
   if (name.endsWith('.query'))
     return `${name} would leave DNS. After the change on ${where}, that query would be gone or find no healthy instance.`
   return `${name} would leave DNS. The commit takes it away from ${where}, and no other instance ${isPermanent ? 'with that name is healthy' : 'serves it yet'}.`

@@ -25,8 +25,7 @@ export interface HostComparison extends Pick<Compared, 'changes' | 'settings'> {
   readonly difference: HostDifference
   readonly before: DeclaredNames
   readonly after: DeclaredNames
-  /** Undefined for a side whose settings are invalid. */
-  readonly dns: Readonly<Record<keyof Sides, DnsSettings | undefined>>
+  readonly dns: Readonly<Record<keyof Sides, DnsSettings>>
   readonly sourceOf: Host['sourceOf']
   /** The paths that differ, with {@link ownPrefix}. */
   readonly changedPaths: readonly string[]
@@ -88,7 +87,12 @@ export function compareHost(
   })
 }
 
-const dnsOf = ({ load: { settings } }: ConfigVersion): DnsSettings | undefined => settings && dnsSettingsOf(settings)
+/** Only the machine knows what an address template yields. */
+function dnsOf({ load: { settings } }: ConfigVersion): DnsSettings {
+  if (settings === undefined) return {}
+  const { 'addresses.dns': _, ...others } = dnsSettingsOf(settings)
+  return settings.writtenAddresses.dns.text.includes('{{') ? others : dnsSettingsOf(settings)
+}
 
 function dataPathsOf(version: ConfigVersion): readonly string[] {
   const { objects, access } = version.load.declared

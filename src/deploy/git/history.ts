@@ -1,7 +1,7 @@
 // Relates the commits that the hosts run to the commit to deploy.
 import { memoize } from '../../lib/data/memoize.js'
 import { differingPaths, identityOf, noFiles, statesOf } from '../layout/host-files.js'
-import { basesOf, commitsSince, type Commit } from '../plan/history.js'
+import { allowedRemovalsIn, basesOf, commitsSince, type Commit } from '../plan/history.js'
 import type { Base } from '../plan/types.js'
 import type { OpenCommit } from './commit.js'
 import type { Git } from './git.js'
@@ -38,6 +38,10 @@ export async function readBases(
   }
   return bases
 }
+
+/** Returns the values of `Allow-Removal` in the commit's own message. */
+export const readAllowedRemovals = async ({ git, id }: OpenCommit): Promise<readonly string[]> =>
+  allowedRemovalsIn(await git.run(['log', '-1', '--no-show-signature', '--format=%B', id, '--']))
 
 async function givesSameFiles({ layout, filesIn }: OpenCommit, id: string, hosts: readonly string[]): Promise<boolean> {
   for (const host of hosts) {

@@ -1,10 +1,13 @@
-import type { Settings } from '../../config/index.js'
-import type { DnsSettings } from '../../model/manifest.js'
+import { flattenSettings, type Settings } from '../../config/index.js'
+import { dnsKeys, type DnsSettings } from '../../model/manifest.js'
 
-export const dnsSettingsOf = ({ domain, altDomain, datacenter, writtenAddresses, ports }: Settings): DnsSettings => ({
-  Domain: domain,
-  AltDomain: altDomain,
-  Datacenter: datacenter,
-  Addresses: writtenAddresses.dns.text,
-  Port: ports.dns,
-})
+/** @param pending the settings that wait for a restart, to apply first */
+export function dnsSettingsOf(
+  settings: Settings,
+  pending: readonly { readonly key: string; readonly written: unknown }[] = [],
+): DnsSettings {
+  const values = new Map(flattenSettings(settings).map(({ key, value }) => [key, value]))
+  for (const { key, written } of pending) values.set(key, written)
+  const listOf = (key: string): readonly string[] => [values.get(key)].flat().map(String).filter(Boolean)
+  return Object.fromEntries(dnsKeys.map(key => [key, listOf(key)]))
+}

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { isDirectoryOfNode } from '../../config/index.js'
-import type { DnsSettings, Manifest } from '../../model/manifest.js'
+import type { Manifest } from '../../model/manifest.js'
 import { scanDirectories } from './scan.js'
 
 const noDirectories = { Directory: '', Host: '', LoadsCommon: false, Revision: null, Files: [] }
@@ -9,11 +9,11 @@ const noDirectories = { Directory: '', Host: '', LoadsCommon: false, Revision: n
 export class ManifestReader {
   readonly #nodeName: string
   readonly #configPaths: readonly string[]
-  readonly #dns: DnsSettings
+  readonly #dns: () => Manifest['DNS']
   #lastScan: Promise<unknown> = Promise.resolve()
   #nextScan: Promise<Manifest> | undefined
 
-  constructor(nodeName: string, configPaths: readonly string[], dns: DnsSettings) {
+  constructor(nodeName: string, configPaths: readonly string[], dns: () => Manifest['DNS']) {
     this.#nodeName = nodeName
     this.#configPaths = configPaths
     this.#dns = dns
@@ -40,11 +40,11 @@ export class ManifestReader {
   async #scan(): Promise<Manifest> {
     const loaded = this.#configPaths.map(configPath => path.resolve(configPath))
     const own = loaded.find(directory => isDirectoryOfNode(directory, this.#nodeName))
-    if (own === undefined) return { ...noDirectories, DNS: this.#dns }
+    if (own === undefined) return { ...noDirectories, DNS: this.#dns() }
     const Directory = path.resolve(own, '../..')
     const Host = path.basename(own)
     const LoadsCommon = loaded.includes(path.join(Directory, 'common'))
     const { Revision, Files } = await scanDirectories(Directory, Host, LoadsCommon)
-    return { Directory, Host, LoadsCommon, Revision, Files, DNS: this.#dns }
+    return { Directory, Host, LoadsCommon, Revision, Files, DNS: this.#dns() }
   }
 }

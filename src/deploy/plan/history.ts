@@ -13,7 +13,7 @@ export interface History {
 }
 
 /** Any line counts, because a squashed merge moves a trailer into the middle of the message. */
-const allowedRemovalsIn = (message: string): readonly string[] =>
+export const allowedRemovalsIn = (message: string): readonly string[] =>
   [...message.matchAll(/^[ \t]*Allow-Removal:(.*)$/gim)].flatMap(([, names = '']) => names.match(/[^\s,]+/g) ?? [])
 
 /** Returns how each base relates to the commit to deploy. */

@@ -2,7 +2,7 @@
 import { memoize } from '../../lib/data/memoize.js'
 import { matchesWildcard } from '../../lib/text/wildcard.js'
 import { instanceNames, lower } from './declared-names.js'
-import { lostNames, type LostName } from './lost-names.js'
+import { lostNames, settingsLostBy, type LostName } from './lost-names.js'
 import type { Objection } from './objections.js'
 import type { Host, LiveServices } from './types.js'
 
@@ -61,9 +61,18 @@ export function checkStage(facts: NameFacts, { done, stages }: Position): readon
     })
 }
 
-/** A service covers its tags. */
+/** Returns the settings that a restart of these hosts must not take away. */
+export function checkRestart(facts: Omit<NameFacts, 'live'>, restarting: readonly Host[]): readonly Loss[] {
+  const isAllowed = removalTest(facts)
+  return settingsLostBy(restarting)
+    .filter(loss => !isAllowed(loss))
+    .map(loss => ({ ...loss, isPermanent: true, gainers: [], starter: undefined }))
+}
+
+/** A service covers its tags. A pattern for many services, such as `*`, must not cover a setting by accident. */
 const covers = (pattern: string, { name, service }: Pick<LostName, 'name' | 'service'>): boolean =>
-  [name, service].some(one => one !== undefined && matchesWildcard(lower(pattern), one))
+  pattern.includes('=') === name.includes('=')
+  && [name, service].some(one => one !== undefined && matchesWildcard(lower(pattern), one))
 
 const namesIn = (declared: Host['before']): readonly string[] => [
   ...instanceNames(declared),
@@ -74,27 +83,24 @@ const gainersOf = (name: string, hosts: readonly Host[]): readonly Host[] =>
   hosts.filter(({ before, after }) => instanceNames(after).has(name) && !instanceNames(before).has(name))
 
 /** Every host that takes a name away must allow that, so that the trailers which one host has missed do not count. */
-function removalTest({ hosts, allowedRemovals }: NameFacts): (loss: LostName) => boolean {
+function removalTest({ hosts, allowedRemovals }: Omit<NameFacts, 'live'>): (loss: LostName) => boolean {
   const declared = new Set(hosts.flatMap(({ after }) => namesIn(after)))
-  const isAllowedOn = ({ base }: Host, loss: LostName): boolean =>
+  const isAllowedOn = ({ base, allowedWithoutBase }: Host, loss: LostName): boolean =>
     typeof base === 'object'
-    && (base.allowedRemovals.some(pattern => covers(pattern, loss)) || (base.isUnfinished && !declared.has(loss.name)))
+      ? base.allowedRemovals.some(pattern => covers(pattern, loss)) || (base.isUnfinished && !declared.has(loss.name))
+      : allowedWithoutBase.some(pattern => covers(pattern, loss))
   return loss =>
     allowedRemovals.some(pattern => covers(pattern, loss)) || loss.hosts.every(host => isAllowedOn(host, loss))
 }
 
 export function unusedAllowances({ hosts, allowedRemovals }: Omit<NameFacts, 'live'>): readonly Objection[] {
   if (allowedRemovals.length === 0 || hosts.some(({ isBeforeIncomplete }) => isBeforeIncomplete)) return []
-  const names = [
-    ...new Set(
-      hosts.flatMap(({ before, lostSettings }) => [...namesIn(before), ...lostSettings.map(({ name }) => name)]),
-    ),
-  ]
+  const names = [...new Set(hosts.flatMap(({ before }) => namesIn(before)))]
   return allowedRemovals
-    .filter(pattern => !names.some(name => covers(pattern, { name })))
+    .filter(pattern => !pattern.includes('=') && !names.some(name => covers(pattern, { name })))
     .map(pattern => ({
       severity: 'warning',
       message: `-allow-removal: no host declares a name that matches ${JSON.stringify(pattern)}`,
-      hint: 'write SERVICE, TAG.SERVICE, NAME.query, or a setting that the commit changes, as in domain=consul',
+      hint: 'write SERVICE, TAG.SERVICE, NAME.query, or a setting as in domain=consul',
     }))
 }

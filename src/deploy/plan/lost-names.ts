@@ -36,7 +36,13 @@ export interface Rollout {
 
 /** Returns the services whose instances {@link lostNames} needs. */
 export function servicesAtRisk(hosts: readonly Host[]): ReadonlySet<string> {
-  return new Set(hosts.flatMap(({ before, after }) => (before === undefined ? [] : changedServices(before)(after))))
+  const isStricter = hosts.some(({ requiresPassing }) => requiresPassing)
+  const atRisk = ({ before, after }: Host): readonly string[] => {
+    if (before === undefined) return []
+    const unchanged = isStricter ? [...before.instances.values()].map(({ service }) => service) : []
+    return [...changedServices(before)(after), ...unchanged]
+  }
+  return new Set(hosts.flatMap(atRisk))
 }
 
 const changedServices = memoizeWeakly((before: DeclaredNames) =>
@@ -62,7 +68,7 @@ export function lostNames(rollout: Rollout, live: LiveServices): readonly LostNa
 }
 
 /** The clients of an agent may know no other one, so it does not matter which hosts retain a setting. */
-function settingsLostBy(hosts: readonly Host[]): readonly LostName[] {
+export function settingsLostBy(hosts: readonly Host[]): readonly LostName[] {
   const all = hosts.flatMap(host => host.lostSettings.map(setting => ({ ...setting, host })))
   return [...grouped(all, ({ name }) => name)].map(([name, same]) => ({
     name,
@@ -85,6 +91,8 @@ class Search {
   readonly #rollout: Rollout
   readonly #live: LiveServices
   readonly #projection: Projection
+  /** The receiving hosts that would no longer serve an instance with a warning. */
+  readonly #stricter: readonly Host[]
   /** By service. */
   readonly #now: ReadonlyMap<string, readonly LiveInstance[]>
   readonly #later: ReadonlyMap<string, readonly ProjectedInstance[]>
@@ -93,6 +101,7 @@ class Search {
     const { receiving, done, others } = rollout
     this.#rollout = rollout
     this.#live = live
+    this.#stricter = receiving.filter(({ requiresPassing }) => requiresPassing)
     this.services = servicesAtRisk([...receiving, ...done, ...others])
     this.#projection = new Projection(receiving, this.services)
     this.#now = grouped(live.instances, serviceOf)
@@ -104,10 +113,13 @@ class Search {
     const isHealthy = ({ checks }: LiveInstance): boolean => checks.every(check => isGood(check, onlyPassing))
     const isServed = (one: LiveInstance): boolean =>
       servesCritical(service) ? !isOutOfService(one.checks) : isHealthy(one)
+    const stricter = onlyPassing || servesCritical(service) ? [] : this.#stricter
+    const healthyLater: Selector = all =>
+      all.filter(({ checks }) => checks.every(check => isGood(check, onlyPassing || stricter.length > 0)))
     const now = byName((this.#now.get(service) ?? []).filter(isServed))
     const later = byName(this.#later.get(service) ?? [])
     const lost = [...now].flatMap(([name, serving]): LostName | [] => {
-      const loss = this.#loss(serving, later.get(name) ?? [], all => all.filter(isHealthy), serving.filter(isHealthy))
+      const loss = this.#loss(serving, later.get(name) ?? [], healthyLater, healthyLater(serving), stricter)
       return loss === undefined ? [] : { name, ...(name !== service && { service }), ...loss }
     })
     return lost.some(({ name }) => name === service) ? lost.filter(({ name }) => name === service) : lost

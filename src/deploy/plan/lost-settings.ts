@@ -1,60 +1,54 @@
-// Finds the settings by which a commit would take all names away from the clients of one agent.
-import { isWildcard } from '../../lib/net/listen.js'
-import type { DnsSettings } from '../../model/manifest.js'
+// Finds the settings whose change would take all names away from the clients of one agent.
+import { isLoopback } from '../../lib/net/listen.js'
+import { dnsKeys, type DnsKey, type DnsSettings } from '../../model/manifest.js'
 
 export interface LostSetting {
   /** `KEY=VALUE`, with the value that the agent runs now. */
   readonly name: string
-  /** Where the commit sets the new value; '' if it only removes the old one. */
+  /** Where the commit sets the new value; '' if it sets none. */
   readonly origin: string
 }
 
-/** A changed setting of a host. */
+/** A setting that a commit changes on a host. */
 interface Edit {
   readonly key: string
   readonly at?: { readonly file: string; readonly line: number }
 }
 
-/** Each field of {@link DnsSettings} follows these keys. */
-const keys = {
-  Domain: ['domain'],
-  AltDomain: ['alt_domain'],
-  Datacenter: ['datacenter'],
-  Addresses: ['addresses.dns', 'client_addr'],
-  Port: ['ports.dns'],
-} as const
-
 /**
  * Applies only the edits, because files outside the repository may set the other keys.
  * @param committed the settings that the commit's files alone would give
  */
-export function lostSettings(
+export function lostByEdits(
   running: DnsSettings,
   committed: DnsSettings,
   edits: readonly Edit[],
 ): readonly LostSetting[] {
-  if (running.Port < 0) return []
-  const editOf = (field: keyof DnsSettings) => edits.find(({ key }) => keys[field].some(one => one === key))
-  const next = <Field extends keyof DnsSettings>(field: Field): DnsSettings[Field] =>
-    (editOf(field) === undefined ? running : committed)[field]
-  const domains = ['', next('Domain'), next('AltDomain')]
-  const addresses = addressesIn(next('Addresses'))
-  const remains: Record<keyof DnsSettings, boolean> = {
-    Domain: domains.includes(running.Domain),
-    AltDomain: domains.includes(running.AltDomain),
-    Datacenter: next('Datacenter') === running.Datacenter,
-    Addresses: addresses.some(isWildcard) || addressesIn(running.Addresses).every(one => addresses.includes(one)),
-    Port: next('Port') === running.Port,
-  }
-  return (Object.keys(keys) as (keyof DnsSettings)[])
-    .filter(field => !remains[field])
-    .map(field => {
-      const { at } = editOf(field) ?? {}
-      // A trailer separates its names by spaces and commas.
-      const value = String(running[field]).replace(/[\s,]+/g, '+')
-      return { name: `${keys[field][0]}=${value}`.toLowerCase(), origin: at ? `${at.file}:${at.line}` : '' }
-    })
+  const editOf = (key: DnsKey): Edit | undefined =>
+    edits.find(one => one.key === key || (key === 'addresses.dns' && one.key === 'client_addr'))
+  const edited = Object.fromEntries(dnsKeys.filter(editOf).map(key => [key, committed[key] ?? running[key]]))
+  return lostSettings(running, { ...running, ...edited }, key => editOf(key)?.at)
 }
 
-/** A template counts as one address. */
-const addressesIn = (text: string): readonly string[] => text.match(/\{\{.*?\}\}|\S+/g) ?? []
+export function lostSettings(
+  running: DnsSettings,
+  next: DnsSettings,
+  positionOf: (key: DnsKey) => Edit['at'] = () => undefined,
+): readonly LostSetting[] {
+  if (running['ports.dns']?.[0] === '-1') return []
+  return dnsKeys.flatMap(key => {
+    const at = positionOf(key)
+    const lost = (running[key] ?? []).filter(value => !remains(key, value, next))
+    return lost.map(value => ({ name: `${key}=${value}`.toLowerCase(), origin: at ? `${at.file}:${at.line}` : '' }))
+  })
+}
+
+function remains(key: DnsKey, value: string, next: DnsSettings): boolean {
+  const values = next[key] ?? []
+  if (key === 'domain' || key === 'alt_domain') return [next.domain, next.alt_domain].flat().includes(value)
+  if (key === 'recursors') return values.length > 0
+  if (key !== 'addresses.dns' || values.includes(value)) return values.includes(value)
+  // A wildcard serves only the addresses that an interface has, and 127.0.0.53 is usually none of those.
+  if (isLoopback(value) && !['127.0.0.1', '::1'].includes(value)) return false
+  return values.includes('::') || (values.includes('0.0.0.0') && !value.includes(':'))
+}

@@ -85,6 +85,8 @@ export interface Host extends HostStatus, FileFacts {
   readonly name: string
   /** `missing` if the revision is a commit ID that the clone lacks, and `none` if it is no commit ID. */
   readonly base: Base | 'missing' | 'none'
+  /** The values of `Allow-Removal` in the commit to deploy. They count if the host has no base. */
+  readonly allowedWithoutBase: readonly string[]
   readonly changes: HostChanges
   /** The names of what it declares with the commit, as changes have them. */
   readonly definitions: ReadonlySet<string>
@@ -94,6 +96,8 @@ export interface Host extends HostStatus, FileFacts {
   readonly isBeforeIncomplete: boolean
   readonly after: DeclaredNames
   readonly lostSettings: readonly LostSetting[]
+  /** Whether the commit turns on `dns_config.only_passing`. */
+  readonly requiresPassing: boolean
   /** Returns the position in the fleet's files for an origin in `before`. */
   readonly sourceOf: (origin: string) => string
 }

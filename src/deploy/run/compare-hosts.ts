@@ -3,11 +3,11 @@ import { isConfigFile } from '../../config/index.js'
 import type { Checkout } from '../checkout/checkout.js'
 import type { HostComparison } from '../checkout/compare-host.js'
 import type { OpenCommit } from '../git/commit.js'
-import { readBases } from '../git/history.js'
+import { readAllowedRemovals, readBases } from '../git/history.js'
 import { isSurelyId } from '../git/revisions.js'
 import { noFiles, ownPrefix, treeOf, type HostFiles } from '../layout/host-files.js'
 import { Disk } from '../plan/drift.js'
-import { lostSettings } from '../plan/lost-settings.js'
+import { lostByEdits } from '../plan/lost-settings.js'
 import { withRunning } from '../plan/running-risks.js'
 import type { DriftedFile, Host } from '../plan/types.js'
 import type { HostChanges } from '../stages/batches.js'
@@ -33,6 +33,7 @@ export async function compareHosts(
     return id === undefined ? [] : [[name, id] as const]
   })
   const bases = await readBases(commit, new Map(running), selection.hosts)
+  const inMessage = await readAllowedRemovals(commit)
   const compared = []
   for (const machine of machines) {
     const versions = await versionsOf(machine, commit, commits)
@@ -50,7 +51,7 @@ export async function compareHosts(
       const { name, status } = machine
       const base = bases.get(name) ?? (isSurelyId(status.revision) ? 'missing' : 'none')
       const disk = machine.disk instanceof Disk ? machine.disk : undefined
-      const host = { ...hostOf(machine, versions, comparison, changes), base } as const
+      const host = { ...hostOf(machine, versions, comparison, changes), base, allowedWithoutBase: inMessage } as const
       return { host, comparison, disk, named: versions.named ?? versions.base }
     }),
   )
@@ -93,7 +94,7 @@ function hostOf(
   { wanted, base, before, drift }: Versions,
   comparison: HostComparison,
   changes: HostChanges,
-): Omit<Host, 'base'> {
+): Omit<Host, 'base' | 'allowedWithoutBase'> {
   const hasManifest = disk instanceof Disk
   const differing = hasManifest ? disk.differenceFrom(wanted) : []
   const unknownToBase = new Set(differing.length === 0 || !hasManifest ? [] : disk.differenceFrom(before))
@@ -104,7 +105,7 @@ function hostOf(
   const isData = (path: string): boolean => comparison.dataPaths.some(one => path === one || path.startsWith(`${one}/`))
   const risks = withRunning(changes.risks, services, comparison.before)
   const { dns, settings } = comparison
-  const runningDns = hasManifest ? disk.manifest.DNS : base && dns.before
+  const runningDns = hasManifest ? disk.manifest.DNS.Running : base && dns.before
   return {
     ...status,
     name,
@@ -126,7 +127,8 @@ function hostOf(
     before: base === undefined && !hasManifest ? undefined : comparison.before,
     isBeforeIncomplete: (base === undefined && strayChanges.length > 0) || comparison.oldDiagnostics.length > 0,
     after: comparison.after,
-    lostSettings: runningDns && dns.after ? lostSettings(runningDns, dns.after, settings) : [],
+    lostSettings: lostByEdits(runningDns ?? {}, dns.after, settings),
+    requiresPassing: settings.some(({ key, written }) => key === 'dns_config.only_passing' && written === true),
     sourceOf: comparison.sourceOf,
   }
 }

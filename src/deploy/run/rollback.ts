@@ -20,6 +20,8 @@ export interface Rollback {
   readonly commit: string
   readonly skip: readonly string[]
   readonly first: readonly string[]
+  /** The hosts that the servers can no longer ask for their files. */
+  readonly overwrite?: readonly string[]
   readonly allowedRemovals: readonly string[]
   /** How that commit would reach the machines; undefined if it could not be read. */
   readonly access: Access | undefined
@@ -122,6 +124,9 @@ async function withNeededFlags(commit: OpenCommit, deps: DeployDeps, record: Dep
     commit: commit.id,
     skip: [...skip, ...skips],
     first: [...new Set([...losses.flatMap(({ starter }) => starter ?? []), ...down, ...missing])],
+    overwrite: deployed
+      .filter(({ name, noManifest }) => stateOf(name) === 'failed' && noManifest?.cause === 'failed')
+      .map(({ name }) => name),
     allowedRemovals: losses.filter(({ isPermanent }) => isPermanent).map(({ name }) => name),
     access,
   }

@@ -8,6 +8,8 @@ import type { Failure } from '../copy/index.js'
 import { noFiles } from '../layout/host-files.js'
 import { Disk } from '../plan/drift.js'
 import { awaitingRestart, blamedHosts, unverifiedOn, type Portion } from '../plan/host-status.js'
+import { checkRestart } from '../plan/losses.js'
+import { lostSettings } from '../plan/lost-settings.js'
 import type { Passed } from '../plan/types.js'
 import type { ComparedHost } from './compare-hosts.js'
 import { copyHost, restartHost, type CopyDeps } from './copy-host.js'
@@ -28,7 +30,7 @@ export interface VerifyDeps extends StageDeps {
   readonly lock: Lock
 }
 
-type Stop = Extract<Outcome, 'drift' | 'failed' | 'needs-restart'>
+type Stop = Extract<Outcome, 'drift' | 'failed' | 'needs-restart' | 'would-lose-names'>
 
 /** Resolves with undefined if all copies have succeeded. */
 export async function copyStage(stage: readonly ComparedHost[], deps: StageDeps): Promise<Stop | undefined> {
@@ -120,11 +122,43 @@ export async function verifyStage(
   if (waiting.length === 0) return passed
   for (const host of waiting) record.states.set(host, 'needs-restart')
   if (!request.restarts) return 'needs-restart'
-  const stop = await restartAll(
-    stage.filter(({ host }) => waiting.includes(host.name)),
-    deps,
-  )
-  return stop ?? verifyStage(stage, deps, [...restarted, ...waiting])
+  const restarting = stage.filter(({ host }) => waiting.includes(host.name))
+  const verdict =
+    (await lossByRestart(restarting, deps))
+    ?? (await restartAll(restarting, deps))
+    ?? (await verifyStage(stage, deps, [...restarted, ...waiting]))
+  return typeof verdict === 'string' ? verdict : ((await stillReachable(restarting, deps)) ?? verdict)
+}
+
+/** A restart also applies what has changed outside the repository, so the agents tell what they would run. */
+async function lossByRestart(hosts: readonly ComparedHost[], deps: VerifyDeps): Promise<Stop | undefined> {
+  const { cluster, request, record, reporter } = deps
+  const restarting = await mapConcurrently(hosts, parallelCopies, async ({ host, disk: surveyed }) => {
+    const disk = surveyed && (await readDisk(cluster, host.name))
+    const { Running = {}, AfterRestart = {} } = disk instanceof Disk ? disk.manifest.DNS : {}
+    return { ...host, lostSettings: lostSettings(Running, AfterRestart) }
+  })
+  record.losses = checkRestart({ hosts: record.hosts, allowedRemovals: request.allowedRemovals }, restarting)
+  if (record.losses.length === 0) return undefined
+  reporter.losses(record.losses)
+  return 'would-lose-names'
+}
+
+/** An agent that advertises a wrong address still reports, but neither the servers nor any client can reach it. */
+async function stillReachable(hosts: readonly ComparedHost[], deps: VerifyDeps): Promise<'failed' | undefined> {
+  const { cluster, record, reporter } = deps
+  const reached = await mapConcurrently(hosts, parallelCopies, async ({ host: { name }, disk: surveyed }) => {
+    const disk = surveyed && (await readDisk(cluster, name))
+    if (disk === undefined || disk instanceof Disk || disk.cause !== 'failed') return true
+    record.states.set(name, 'failed')
+    reporter.object({
+      severity: 'error',
+      message: `${name}: since its restart, ${disk.reason}`,
+      hint: `compare its address in "muster members" with that of the machine; a fix needs -overwrite=${name}`,
+    })
+    return false
+  })
+  return reached.every(Boolean) ? undefined : 'failed'
 }
 
 function pass({ hosts, status }: Portion, { record, reporter }: StageDeps): void {

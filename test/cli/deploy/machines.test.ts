@@ -149,6 +149,7 @@ t.test('a commit may change the domain that the agents run only with consent', a
     err: /^Stopped: lookups that rely on domain=corp would fail.* on a, b, c \(common\/dns.json:1\)\.\n/,
   })
   t.equal(workspace.read('copies'), undefined)
+  t.match(await stages(['-allow-removal=*']), /^would-lose-names/)
   t.match(await deploy(['-dry-run', '-allow-removal=domain=corp']), { code: 0, err: /^$/ })
   await workspace.commit({}, 'Move\n\nAllow-Removal: domain=corp')
   t.equal(await stages(), 'a bc')
@@ -158,4 +159,22 @@ t.test('without a manifest, the DNS settings of the base count', async t => {
   const { workspace, stages } = await start(t, { ...threeHosts, 'hosts/b/dns.json': { ports: { dns: 53 } } })
   await workspace.commit({ 'hosts/b/dns.json': undefined })
   t.match(await stages(), /^would-lose-names: .*ports.dns=53 would fail.* on b\.\n/s)
+})
+
+t.test('a commit may require passing checks only if each name has an instance without a warning', async t => {
+  const { workspace, stages, responses } = await start(t)
+  await workspace.commit({ 'common/dns.json': { dns_config: { only_passing: true } } })
+  t.equal(await stages(), 'a bc')
+  const Checks = [{ CheckID: 'c', Status: 'warning' }]
+  const Service = { ID: 'web', Service: 'web' }
+  responses['GET /v1/health/service/web'] = { body: [{ Node: { Node: 'c' }, Service, Checks }] }
+  t.match(await stages(), /^Stopped: web would leave DNS/m)
+})
+
+t.test('the trailer of a first deployment counts', async t => {
+  const files = { ...threeHosts, 'common/dns.json': { domain: 'lan' } }
+  const { workspace, stages } = await start(t, files, { members: ['a', 'b', 'c'], hasManifests: true })
+  t.match(await stages(), /^would-lose-names: .*"Allow-Removal: domain=corp"/s)
+  await workspace.commit({}, 'Move\n\nAllow-Removal: domain=corp')
+  t.equal(await stages(), 'a bc')
 })

@@ -24,7 +24,8 @@ export interface StubOptions {
 }
 
 /** As if a file outside the repository had set the domain. */
-const DNS = { Domain: 'corp', AltDomain: '', Datacenter: 'dc1', Addresses: '127.0.0.1', Port: 8600 }
+const Running = { domain: ['corp'] }
+const DNS = { Running, AfterRestart: Running }
 
 function manifestOf(machine: string, Host: string) {
   const revisionFile = `hosts/${Host}/REVISION`

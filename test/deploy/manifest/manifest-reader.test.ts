@@ -9,7 +9,7 @@ import { isRsyncTemporary, maxManifestBytes, maxManifestEntries } from '../../..
 import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-const DNS = { Domain: 'consul', AltDomain: '', Datacenter: 'dc1', Addresses: '::1', Port: 53 }
+const DNS = { Running: { domain: ['consul'] }, AfterRestart: {} }
 
 const file = (Path: string, content: string, Executable = false) => ({
   Path,
@@ -21,7 +21,7 @@ const unreadable = (Path: string) => ({ Path, Executable: false, Hash: '' })
 function machine(t: Test, files: Parameters<typeof temporaryDirectory>[1]) {
   const root = temporaryDirectory(t, files)
   const at = (name: string): string => path.join(root, name)
-  return { root, at, reader: new ManifestReader('web1', [at('etc'), at('common/'), at('hosts/Web1')], DNS) }
+  return { root, at, reader: new ManifestReader('web1', [at('etc'), at('common/'), at('hosts/Web1')], () => DNS) }
 }
 
 void t.test(
@@ -59,15 +59,18 @@ void t.test(
 
 void t.test('covers only the directories that the agent loads', async t => {
   const { root, at } = machine(t, { common: { a: '' }, hosts: { web1: { REVISION: '' }, web2: { b: '' } } })
-  t.strictSame(await new ManifestReader('web1', [path.relative('.', at('hosts/web1')), at('x/common')], DNS).read(), {
-    Directory: root,
-    Host: 'web1',
-    LoadsCommon: false,
-    DNS,
-    Revision: '',
-    Files: [],
-  })
-  t.strictSame(await new ManifestReader('web1', [at('common'), at('hosts/web2'), at('web1')], DNS).read(), {
+  t.strictSame(
+    await new ManifestReader('web1', [path.relative('.', at('hosts/web1')), at('x/common')], () => DNS).read(),
+    {
+      Directory: root,
+      Host: 'web1',
+      LoadsCommon: false,
+      DNS,
+      Revision: '',
+      Files: [],
+    },
+  )
+  t.strictSame(await new ManifestReader('web1', [at('common'), at('hosts/web2'), at('web1')], () => DNS).read(), {
     Directory: '',
     Host: '',
     LoadsCommon: false,
@@ -108,7 +111,7 @@ void t.test('lists links and FIFOs as unreadable, and follows none', needs('POSI
 void t.test('the parent of the directories may be a link', needs('POSIX links'), async t => {
   const { at } = machine(t, { real: { hosts: { web1: { a: 'a' } } } })
   fs.symlinkSync(at('real'), at('link'))
-  const { Directory, Files } = await new ManifestReader('web1', [at('link/hosts/web1')], DNS).read()
+  const { Directory, Files } = await new ManifestReader('web1', [at('link/hosts/web1')], () => DNS).read()
   t.strictSame({ Directory, Files }, { Directory: at('link'), Files: [file('hosts/web1/a', 'a')] })
 })
 

@@ -12,11 +12,23 @@ interface Situation {
   /** The hosts that fail a check, and those that a restart does not help. */
   readonly failing?: readonly string[]
   readonly stuck?: readonly string[]
+  /** The domain after a restart, and whether the servers then reach the agents. */
+  readonly domain?: string
+  readonly isCutOff?: boolean
+  readonly allowedRemovals?: readonly string[]
 }
 
-const stageOf = (names: string): ComparedHost[] => names.split(' ').map(name => ({ host: hostOf(name, '') }) as never)
+const stageOf = (names: string): ComparedHost[] =>
+  names.split(' ').map(name => ({ host: hostOf(name, ''), disk: {} }) as never)
 
-function depsOf({ restarts = true, servers = { Total: 3, Healthy: 3 }, failing = [], stuck = [] }: Situation) {
+function depsOf({
+  restarts = true,
+  servers = { Total: 3, Healthy: 3 },
+  failing = [],
+  stuck = [],
+  ...others
+}: Situation) {
+  const { domain = 'consul', isCutOff = false, allowedRemovals = [] } = others
   const events: string[] = []
   const gate = function* (hosts: readonly string[]) {
     const needing = hosts.filter(host => stuck.includes(host) || !events.includes(`restart ${host}`))
@@ -28,14 +40,17 @@ function depsOf({ restarts = true, servers = { Total: 3, Healthy: 3 }, failing =
     const State = Unmet.length === 0 ? 'ok' : 'failing'
     yield { hosts, status: { State, Unmet, Problems: [], Unverified: [], Agents: { Unknown: [] } } }
   }
+  const DNS = { Running: { domain: ['consul'] }, AfterRestart: { domain: [domain] } }
+  const manifest = async (host: string) =>
+    isCutOff && events.includes(`restart ${host}`) ? { cause: 'failed' } : { Directory: '/d', Files: [], DNS }
   const FailureTolerance = servers.Healthy - Math.floor(servers.Total / 2) - 1
   const deps = {
     commit: 'c',
     access: {},
     machines: { restart: async (host: string) => void events.push(`restart ${host}`) },
-    cluster: { gate, servers: async () => ({ ...servers, FailureTolerance }) },
+    cluster: { gate, manifest, servers: async () => ({ ...servers, FailureTolerance }) },
     lock: { whileConfirmed: (work: () => unknown) => work() },
-    request: { restarts, waitMs: 0 },
+    request: { restarts, waitMs: 0, allowedRemovals },
     reporter: new Proxy({}, { get: () => () => undefined }),
     record: new DeploymentRecord(),
     directory: temporaryDirectory(t),
@@ -55,6 +70,9 @@ const cases: readonly (readonly [string, string, Situation, string])[] = [
   ['a failure stops the stage before any restart', 'a s1', { failing: ['a'] }, 'failed'],
   ['a server that a restart does not help is the last', 's1 s2', { stuck: ['s1'] }, 'restart s1; failed'],
   ['no server restarts without tolerance', 's1', { servers: { Total: 3, Healthy: 2 } }, 'DEPLOY_NO_TOLERANCE'],
+  ['no restart takes a domain away', 'a', { domain: 'corp' }, 'would-lose-names'],
+  ['unless that is allowed', 'a', { domain: 'corp', allowedRemovals: ['domain=*'] }, 'restart a; pass a; passed'],
+  ['an agent must be reachable after its restart', 'a', { isCutOff: true }, 'restart a; pass a; failed'],
   ['two servers never have any', 's1', { servers: { Total: 2, Healthy: 2 } }, 'restart s1; pass s1; pass s1; passed'],
 ]
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { maxManifestBytes } from '../../../src/model/manifest.js'
+import { type Manifest, maxManifestBytes } from '../../../src/model/manifest.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
@@ -25,13 +25,22 @@ async function createToken(server: ClusterAgent, SecretID: string, Rules: string
   await server.put(`/v1/acl/token?token=${root}`, { SecretID, Policies: [{ Name: SecretID }] })
 }
 
-const manifestOf = (Directory: string, Host: string, Addresses: string) => ({
+const dnsAt = (address: string) => ({
+  'domain': ['consul'],
+  'alt_domain': [],
+  'datacenter': ['dc1'],
+  'addresses.dns': [address],
+  'ports.dns': ['8600'],
+  'recursors': [],
+})
+
+const manifestOf = (Directory: string, Host: string, address: string) => ({
   Directory,
   Host,
   LoadsCommon: false,
   Revision: `of ${Host}`,
   Files: [{ Path: `hosts/${Host}/a.json`, Executable: false, Hash: createHash('sha256').update('{}').digest('hex') }],
-  DNS: { Domain: 'consul', AltDomain: '', Datacenter: 'dc1', Addresses, Port: 8600 },
+  DNS: { Running: dnsAt(address), AfterRestart: dnsAt(address) },
 })
 
 const hostFiles = (host: string) => ({ 'a.json': '{}', 'REVISION': `of ${host}\n` })
@@ -84,4 +93,14 @@ void t.test('a single server without ACLs returns its manifest', async t => {
   const server = await newCluster(t).add({ name: 's1', role: 'unconfigured', flags })
   await server.start()
   t.strictSame(await server.get('/v1/status/manifest/s1'), manifestOf(target, 's1', server.address))
+  server.write('dns.json', { alt_domain: 'lan', addresses: { dns: '127.0.0.1 ::1' } })
+  const { DNS } = await until('the change is loaded', async () => {
+    const manifest = await server.get<Manifest>('/v1/status/manifest/s1')
+    return manifest.DNS.AfterRestart.alt_domain?.length === 1 && manifest
+  })
+  const Running = dnsAt(server.address)
+  t.strictSame(DNS, {
+    Running,
+    AfterRestart: { ...Running, 'alt_domain': ['lan'], 'addresses.dns': ['127.0.0.1', '::1'] },
+  })
 })
