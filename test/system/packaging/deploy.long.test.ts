@@ -193,7 +193,12 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
       t.match(await server.sh(`ssh -o BatchMode=yes ${login} true`), { code: 255, err: /Permission denied/ }, login)
     await runOnMachines(t, page('Use sudo and a jump host'), fleet)
     t.strictSame(await onDisk(), Array(3).fill(await head()))
-    await commit('git rm common/domain.json5')
+    await inClone('git rm common/domain.json5 && git commit -m edit')
+    t.match(await server.sh(`cd /root/fleet && ${command} -restart`), {
+      code: 2,
+      err: /alt_domain=internal would fail/,
+    })
+    await inClone('git commit --amend -m edit -m "Allow-Removal: alt_domain=internal"')
     t.match(await server.sh(`cd /root/fleet && ${command}`), { code: 2, out: /Needs a restart/ })
     await assertRestarts(t, () => inClone(`${command} -restart`))
   })
