@@ -1,4 +1,4 @@
-// Times `muster deploy -dry-run` for a large fleet. A stub stands for the cluster, so the figures are the command's own.
+// Times `muster deploy -dry-run` for a large fleet. The cluster is a stub, so the figures are the command's own.
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'

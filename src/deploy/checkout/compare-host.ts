@@ -1,6 +1,7 @@
 // Compares two versions of a host's files, and retains nothing of the loaded configurations.
 import {
   compareTarget,
+  dnsSettingsOf,
   serviceNames,
   type ConfigLoadOptions,
   type ConfigVersion,
@@ -9,7 +10,6 @@ import {
 } from '../../config/index.js'
 import type { DnsSettings } from '../../model/manifest.js'
 import { differingPaths, fileAt, ownPrefix, statesOf } from '../layout/host-files.js'
-import { dnsSettingsOf } from '../manifest/dns-settings.js'
 import { declaredNames, type DeclaredNames } from '../plan/declared-names.js'
 import type { Host } from '../plan/types.js'
 import { hostDifference, type HostDifference } from '../stages/host-difference.js'

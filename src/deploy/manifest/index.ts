@@ -1,2 +1,1 @@
 export { ManifestReader } from './manifest-reader.js'
-export { dnsSettingsOf } from './dns-settings.js'

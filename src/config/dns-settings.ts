@@ -1,5 +1,6 @@
-import { flattenSettings, type Settings } from '../../config/index.js'
-import { dnsKeys, type DnsSettings } from '../../model/manifest.js'
+import { dnsKeys, type DnsSettings } from '../model/manifest.js'
+import { flattenSettings } from './setting-keys.js'
+import type { Settings } from './settings.js'
 
 /** @param pending the settings that wait for a restart, to apply first */
 export function dnsSettingsOf(
