@@ -44,6 +44,7 @@ export interface JobObservation {
   readonly troubled: readonly Host[]
   /** The hosts whose agents cannot run the commit without a restart. */
   readonly needRestart: readonly Host[]
+  readonly skipped: readonly Host[]
   /** Whether the run skips the server although its declared data changes. */
   readonly skipsData: boolean
   readonly result: JobResult
@@ -74,8 +75,8 @@ export function jobViolations(observation: JobObservation): readonly string[] {
 }
 
 /** The hosts to which the run is to deploy. */
-const selectedHosts = ({ files, mishap }: JobObservation): readonly Host[] =>
-  files.map(({ host }) => host).filter(host => mishap?.kind !== 'skip' || host !== mishap.host)
+const selectedHosts = ({ files, skipped }: JobObservation): readonly Host[] =>
+  files.map(({ host }) => host).filter(host => !skipped.includes(host))
 
 function copyViolations(observation: JobObservation): readonly string[] {
   const { mishap, result, connections, reached } = observation

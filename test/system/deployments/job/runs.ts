@@ -179,19 +179,24 @@ export class Runs {
     const { fleet, job, prepare, report } = this.#deps
     const { commit, mishap } = plan
     const before = this.deployed
-    const skipped = mishap?.kind === 'skip' ? mishap.host : undefined
+    const files = this.#filesFor(commit.repository, conditions)
+    // A rollback leaves out a host with drift that the failed run has not reached.
+    const isLeftOut = (one: HostFiles): boolean => plan.script.includes(` -skip=${one.host}`) && driftOf(one).length > 0
+    const skipped = mishap?.kind === 'skip' ? [mishap.host] : files.filter(isLeftOut).map(({ host }) => host)
     const deployment: Deployment = {
       received: this.#received,
-      target: { ...everywhere(commit.repository, conditions), ...(skipped && { [skipped]: before[skipped] }) },
+      target: {
+        ...everywhere(commit.repository, conditions),
+        ...Object.fromEntries(skipped.map(host => [host, before[host]])),
+      },
       history: job.commits.slice(0, commit.index + 1),
       conditions,
     }
-    const files = this.#filesFor(commit.repository, conditions)
     const harmed = harmsOf(before, conditions).map(({ host }) => host)
     const troubled = hosts.filter(host => harmed.includes(host) || this.#isUnfinished(host))
     const needRestart = files.filter(({ host, target }) => fleet.needsRestart(host, target)).map(({ host }) => host)
     const skipsData =
-      skipped === server && !isSameRepository(declaredData(before[server]), declaredData(commit.repository))
+      skipped.includes(server) && !isSameRepository(declaredData(before[server]), declaredData(commit.repository))
     await prepare(everywhere(commit.repository, conditions), deployment.target)
     const { result, violations } = await this.#deploy(plan)
     const connections = job.ssh.connections()
@@ -207,7 +212,7 @@ export class Runs {
     }
     this.#lastRollback = result.Rollback
     const contacted = [...new Set(connections.map(({ host }) => host))]
-    const known = { deployment, files, troubled, needRestart, skipsData }
+    const known = { deployment, files, troubled, needRestart, skipped, skipsData }
     const observation = { ...plan, ...known, result, connections, reached, after: this.deployed }
     await report(`${result.Outcome}, and contacted ${contacted.join(', ') || 'no host'}`, result.output, [
       ...violations,
