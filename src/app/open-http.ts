@@ -63,5 +63,6 @@ export function openHttp(deps: RoleDeps, role: EnrollingRole, components: HttpCo
     lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
     dnsQueries: () => dns.totalQueries,
     traceDns: name => dns.trace(name),
+    destinationsOf: (name, reads) => dns.destinationsOf(name, reads),
   })
 }

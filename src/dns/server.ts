@@ -12,6 +12,8 @@ import type { CriticalInstances } from './records/records.js'
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
+import type { Destination, InstanceReads } from '../model/catalog/destinations.js'
+import { destinationsOf } from './destinations.js'
 import { traceName, type NameTrace } from './trace.js'
 import { WildcardUdpListener } from './udp-wildcard.js'
 import { UdpListener } from './udp.js'
@@ -71,6 +73,8 @@ export interface DnsServer {
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
   /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
   trace(name: string): Promise<NameTrace>
+  /** Ranks the instances that `reads` returns for a name, by the current settings. */
+  destinationsOf(name: string, reads: InstanceReads): Promise<readonly Destination[]>
   /** The unhealthy instances of each recent answer that relies on `dns_config.serve_critical` and still holds. */
   criticalAnswers(): readonly CriticalInstances[]
   /** Stops answering and releases the sockets. */
@@ -168,6 +172,10 @@ class Listeners implements DnsServer {
   trace(name: string): Promise<NameTrace> {
     const isTokenInvalid = (): boolean => this.#deps.access?.isTokenInvalid === true
     return traceName({ responder: this.#responder, isTokenInvalid }, name)
+  }
+
+  destinationsOf(name: string, reads: InstanceReads): Promise<readonly Destination[]> {
+    return destinationsOf(this.#responder.profile, name, reads)
   }
 
   criticalAnswers(): readonly CriticalInstances[] {

@@ -1,5 +1,6 @@
 import type { InitPlan } from '../model/cluster-init.js'
 import type { JoinTokenIssuer } from '../model/acl/enrollment.js'
+import type { Destination, InstanceReads } from '../model/catalog/destinations.js'
 import type { Caller } from '../model/acl/access.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
@@ -170,6 +171,7 @@ export interface RouteDeps {
   /** Undefined if DNS is disabled. */
   readonly lookupDns: DnsLookup | undefined
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
+  readonly destinationsOf?: ((name: string, reads: InstanceReads) => Promise<readonly Destination[]>) | undefined
   /** Does what SIGTERM does, or for a restart what SIGUSR2 does. Resolves with why no server was notified, if so. */
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
   /** The LAN cluster port that the agent has bound. 0 if it has none, for example because another process holds it. */

@@ -42,6 +42,7 @@ const requests: readonly (readonly [method: string, route: string, body?: unknow
   ['GET', '/v1/acl/templated-policy/name/builtin/service'],
   ['GET', '/v1/acl/explain?resource=key&name=a&access=read'],
   ['GET', '/v1/agent/dns/verdict?name=web'],
+  ['GET', '/v1/agent/dns/destinations/db'],
   ['GET', '/v1/internal/ui/dns?name=db.service.consul'],
   ['PUT', '/v1/agent/reload?format=json'],
   ['PUT', '/v1/agent/service/register', { Name: 'later', Port: 9 }],

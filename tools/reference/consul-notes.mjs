@@ -13,6 +13,7 @@ export const ownEndpoints = [
   '/v1/agent/plan',
   '/v1/agent/dns',
   '/v1/agent/dns/verdict',
+  '/v1/agent/dns/destinations/*',
   '/v1/agent/export',
   '/v1/agent/init',
   '/v1/agent/local-credential',

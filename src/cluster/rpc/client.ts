@@ -1,6 +1,7 @@
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { leaderlessFor } from '../../model/leader-headers.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
@@ -139,6 +140,7 @@ class PeerRpcClient implements RpcClient {
       ...(hint !== undefined && { hint }),
       ...(warning !== undefined && { warning }),
       ...(contentHash !== undefined && { contentHash }),
+      ...leaderlessFor(name => response.header(name.toLowerCase())),
       ...(response.header('x-consul-results-filtered-by-acls') === 'true' && { isFiltered: true }),
       ...(response.header(mayBeFilteredHeader.toLowerCase()) === 'true' && { mayBeFiltered: true }),
     }

@@ -204,6 +204,8 @@ export interface InternalResponse {
   readonly warning?: string
   /** X-Consul-ContentHash. */
   readonly contentHash?: string
+  /** X-Consul-LastContact, if no leader is known. */
+  readonly leaderlessMs?: string
   /** Whether ACLs removed entries from the result. */
   readonly isFiltered?: true
   /** Set instead of `isFiltered` for a request without a token, if its rules can remove entries. */

@@ -34,7 +34,7 @@ export function servicePort(instance: Instance, wan: boolean, name: string): num
   return portNamed(service, name)?.port ?? service.port
 }
 
-export const portNamed = ({ ports }: Service, name: string): NamedPort | undefined =>
+export const portNamed = ({ ports }: Pick<Service, 'ports'>, name: string): NamedPort | undefined =>
   ports?.find(one => one.name.toLowerCase() === name)
 
 function choicesOf(row: Node | Service, wan: boolean): Choices {

@@ -1,21 +1,20 @@
 import { sameName } from '../../lib/text/same-name.js'
 import type { Instance, ResolvedQuery } from '../../catalog/index.js'
-import { isOutOfService, unhealthyState } from '../../model/catalog/serve-critical.js'
+import { isOutOfService } from '../../model/catalog/serve-critical.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
 import { answerSet, noData, noSuchName, type InstanceEndpoint, type ZoneQuestion } from '../cache/answer-sets.js'
 import type { DnsLookupContext } from '../lookup-context.js'
-import { bestPriority, hasTag, isHealthy, priorityOf, weightOf } from './health.js'
+import { isHealthy, priorityOf, weightOf } from './health.js'
 import { resolveHost, classifyTarget } from './host-names.js'
-import { nodeDnsAddress, portNamed, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
+import { nodeDnsAddress, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
 import { isDomainName } from '../../lib/net/domain-name.js'
-import { splitPortPrefix, type ServiceName } from '../names.js'
-import { nearestGroup } from './nearby.js'
+import type { ServiceName } from '../names.js'
 import { metadataRecords } from './node-records.js'
 import { wholeSeconds } from '../profile.js'
 import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord, RecordUnit } from './records.js'
 import { sampleUnits } from './sample.js'
-import { servedInstances } from './serve-critical.js'
+import { matchesName, portOf, selectInstances } from './selection.js'
 import { weightedUnits } from './weighted.js'
 
 interface AnswerContext {
@@ -35,21 +34,16 @@ export function answerService(context: DnsLookupContext, question: ZoneQuestion,
     countsAsHealthy: one => isHealthy(one, context.profile.onlyPassing),
     ttl: context.profile.serviceTtl(parsed.service),
     datacenter: parsed.datacenter,
-    port: parsed.port ?? splitPortPrefix(parsed.tag)?.port ?? '',
+    port: portOf(parsed),
     shuffle: true,
   })
 }
 
 /** Returns the instances that a name selects: the healthy ones, and those that may serve as a last resort. */
-export function instancesNamed(context: DnsLookupContext, { datacenter, service, tag, port }: ServiceName): Instance[] {
-  const prefixed = port === undefined ? splitPortPrefix(tag) : undefined
-  const hasPort = (one: Instance, name: string): boolean => portNamed(one.service, name) !== undefined
-  // `_metrics._tcp` is also a valid tag, so it selects the instances with either the tag or the port.
-  const matches = (one: Instance): boolean =>
-    (hasTag(one, tag) && (port === undefined || hasPort(one, port)))
-    || (prefixed !== undefined && hasPort(one, prefixed.port) && hasTag(one, prefixed.tag))
-  const all = context.instances(datacenter, service) ?? []
-  const servesCritical = context.serveCritical(service) !== false
+export function instancesNamed(context: DnsLookupContext, name: ServiceName): Instance[] {
+  const matches = matchesName(name)
+  const all = context.instances(name.datacenter, name.service) ?? []
+  const servesCritical = context.serveCritical(name.service) !== false
   return all.filter(
     one =>
       matches(one) && (isHealthy(one, context.profile.onlyPassing) || (servesCritical && !isOutOfService(one.checks))),
@@ -98,24 +92,26 @@ function answerInstances(
     datacenter: local ? context.profile.datacenter : datacenter,
     wan: !local && context.profile.translateWanAddresses,
   }
-  const selection = servedInstances(
-    {
-      instances: named,
-      healthOf: one => (countsAsHealthy(one) ? 'healthy' : unhealthyState(one.checks)),
-      recordOf: one => recordKind(shared, one),
-    },
-    context.serveCritical(service),
-  )
-  const { instances: selected, unhealthy } = selection
-  question.observer?.onSelected(selection, datacenter)
-  if (selected.length === 0) return noSuchName(context, question)
+  const isSrv = question.type === recordType.SRV
+  const { served, best, nearest } = selectInstances(context.profile, named, {
+    service,
+    serveCritical: context.serveCritical(service),
+    countsAsHealthy,
+    recordOf: one => recordKind(shared, one),
+    // A query with `Near` has its own idea of distance.
+    mayPrefer: !isSrv && local && shuffle,
+  })
+  question.observer?.onSelected(served, datacenter)
+  if (served.instances.length === 0) return noSuchName(context, question)
   // Only SRV records can tell the client which instances are backups.
-  let instances = question.type === recordType.SRV ? selected : bestPriority(selected)
-  const isLastResort = unhealthy.size > 0 && instances.some(one => unhealthy.has(one))
-  if (isLastResort) context.critical = { instances: [...unhealthy], datacenter: local ? '' : datacenter }
-  // A query with `Near` has its own idea of distance, and the nearest critical instance may really be down.
-  if (question.type !== recordType.SRV && local && shuffle && !isLastResort)
-    instances = preferred(shared, service, instances)
+  const instances = isSrv ? served.instances : (nearest?.instances ?? best)
+  if (served.unhealthy.size > 0 && instances.some(one => served.unhealthy.has(one)))
+    context.critical = { instances: [...served.unhealthy], datacenter: local ? '' : datacenter }
+  if (nearest !== undefined)
+    question.observer?.onFarther(
+      best.filter(one => !nearest.isMember(one)),
+      nearest.proximity,
+    )
   const isAddressQuery = question.type === recordType.A || question.type === recordType.AAAA
   return isAddressQuery && shuffle && context.profile.isWeighted(service)
     ? weightedRecordsOf(shared, instances)
@@ -177,18 +173,6 @@ function recordKind(shared: AnswerContext, instance: Instance): 'record' | 'alia
   if (address === undefined) return undefined
   if ('ip' in address) return 'record'
   return isDomainName(address.host) && !isQueriedName(address, question) ? 'alias' : undefined
-}
-
-/** Applies `dns_config.prefer`. */
-function preferred(shared: AnswerContext, service: string, instances: readonly Instance[]): readonly Instance[] {
-  const { context, question } = shared
-  const group = nearestGroup(context.profile, service, instances, one => recordKind(shared, one) !== undefined)
-  if (group === undefined) return instances
-  question.observer?.onFarther(
-    instances.filter(one => !group.isMember(one)),
-    group.proximity,
-  )
-  return group.instances
 }
 
 /** Excludes TXT: Consul 1.10 answers that question with addresses, and BIND rejects such an answer. */

@@ -1,5 +1,6 @@
 import { checkPermission, denied, AclFilter } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
+import { criticalRequests } from '../../model/catalog/destinations.js'
 import { failoverWarning } from '../../model/catalog/failover-warning.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -97,6 +98,8 @@ function suffixesOf(deps: RouteDeps): NonNullable<Route['suffixes']> {
           near: 'Sort by distance from this node, nearest first; `_agent` is the node of the agent, `_ip` that of the client.',
           limit: 'Maximum number of instances. Those with the best priority come first.',
           connect: '`true` returns no instances, since muster has no service mesh.',
+          critical:
+            '`none`, `last-resort` or `all`. Adds the field `Critical` with those unhealthy instances, and `Ordered`, which is true if the nearest instance comes first. Not in Consul.',
         },
         requires: 'nothing',
         filtersBy: ['node', 'service'],
@@ -184,7 +187,10 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
   const { catalog, random, datacenters } = deps
   const settings = deps.settings()
   const { nodeName, datacenter } = settings
+  const critical = readCritical(request)
   const run: QueryRun = {
+    withCritical: critical === 'last-resort',
+    withAllCritical: critical === 'all',
     near: request.query.first('near'),
     limit: readLimit(request),
     connect: readConnect(request),
@@ -215,10 +221,16 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
     const translation = addressTranslationFor(request, outcome.datacenter, settings)
     // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
     const service = aclFilter.canRead('service', query.service.service) ? query.service.service : ''
+    // The token of a query reveals only what the query selects.
+    const ownFilter = AclFilter.of(request.caller, request.filtersBy)
+    const unhealthy = (outcome.critical ?? [])
+      .filter(one => ownFilter.canReadInstance(one.node.node, one.service.name))
+      .map(one => nodes.json(one, outcome.datacenter, translation))
+    const additions = critical === undefined ? '' : `,"Critical":[${unhealthy.join()}],"Ordered":${outcome.ordered}`
     const members = {
       before: `"Service":${JSON.stringify(service)},"Nodes":`,
       ...jsonList(instances, one => nodes.json(one, outcome.datacenter, translation)),
-      after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
+      after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}${additions}`,
     }
     // Reveal nothing about the query's own token to the caller.
     const filtersBy = token === '' ? request.filtersBy : 'nothing'
@@ -277,6 +289,12 @@ function readLimit({ query }: ApiRequest): number {
     throw new MusterError('HTTP_PARAMETER', `Bad limit: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`)
   }
   return Math.max(0, Number(text))
+}
+
+function readCritical({ query }: ApiRequest): (typeof criticalRequests)[number] | undefined {
+  const value = criticalRequests.find(one => one === query.first('critical'))
+  if (value !== undefined || !query.has('critical')) return value
+  throw new MusterError('HTTP_PARAMETER', `?critical must be one of ${criticalRequests.join(', ')}`, { status: 400 })
 }
 
 function readConnect({ query }: ApiRequest): boolean {

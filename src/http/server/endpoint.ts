@@ -1,4 +1,5 @@
 import type { Caller } from '../../model/acl/access.js'
+import { leaderlessFor } from '../../model/leader-headers.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
@@ -151,6 +152,7 @@ export class Endpoints {
       body: bytes.toString(),
       ...(hint !== undefined && { hint }),
       ...(warning !== undefined && { warning }),
+      ...leaderlessFor(name => headerValue(headers, name)),
       ...(headerValue(headers, 'X-Consul-Results-Filtered-By-ACLs') === 'true' && { isFiltered: true }),
       ...(headerValue(headers, mayBeFilteredHeader) === 'true' && { mayBeFiltered: true }),
     }

@@ -1,4 +1,5 @@
 import { takeBufferedBody } from '../../lib/http/buffered-body.js'
+import { leaderlessHeaders } from '../../model/leader-headers.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import type { SocketEnds } from '../../model/acl/local-credential.js'
 import { Readable } from 'node:stream'
@@ -101,6 +102,7 @@ export const inProcessExchange = (
             ...(response.index === '' ? [] : ['X-Consul-Index', response.index]),
             ...(response.isFiltered === true ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
             ...(response.mayBeFiltered === true ? [mayBeFilteredHeader, 'true'] : []),
+            ...leaderlessHeaders(response.leaderlessMs),
             ...hintHeaders(response.hint),
             ...(response.warning === undefined ? [] : ['X-Muster-Warning', response.warning]),
           ],

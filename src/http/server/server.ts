@@ -117,6 +117,7 @@ class AgentHttpServer implements HttpServer {
       dispatch: (request, signal) => this.#endpoints.local(request, signal),
       lookupDns: options.lookupDns,
       traceDns: options.traceDns,
+      destinationsOf: options.destinationsOf,
       stopAgent: options.stopAgent,
       clusterPort: options.clusterPort,
       localAddress: () => localApiAddress(this.addresses),

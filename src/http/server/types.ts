@@ -66,6 +66,7 @@ export interface HttpServerOptions {
   readonly fleet?: RouteDeps['fleet']
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
+  readonly destinationsOf?: RouteDeps['destinationsOf']
   readonly templates?: TemplateReports | undefined
   readonly declarations?: RouteDeps['declarations']
   readonly externalChecks?: RouteDeps['externalChecks']

@@ -128,6 +128,10 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/agent/dns/verdict': [
     { target: '/v1/agent/dns/verdict?name=web', requires: 'anybody', whenAllowed: replyWith(404) },
   ],
+  // test/client/destinations.test.ts covers its filtering.
+  'GET /v1/agent/dns/destinations/*': [
+    { target: '/v1/agent/dns/destinations/web', requires: 'anybody', whenAllowed: replyWith(404) },
+  ],
   'GET /v1/agent/problems': [{ requires: may('agent:read n1') }],
   'GET /v1/agent/sources': [{ requires: may('agent:read n1') }],
   'GET /v1/agent/config': [{ requires: may('agent:read n1') }],

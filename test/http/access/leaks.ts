@@ -30,6 +30,9 @@ export interface SharedAgent {
 /** Empty here, since the tokens of tenants may write their services. */
 const deniedSyncs = '/v1/agent/sync'
 
+/** Needs the DNS server; test/client/destinations.test.ts checks what it shows to whom. */
+const destinations = '/v1/agent/dns/destinations/*'
+
 /** Empty here, since tenants have no files; test/system/e2e/overrides.test.ts checks what it shows to whom. */
 const overrides = '/v1/agent/overrides'
 
@@ -131,7 +134,7 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
     // Counts hold no names to recognise.
     if (
       !isFiltered
-      || [deniedSyncs, overrides, advisoryChecks, dnsVerdict, mirror, ...declared].includes(path)
+      || [deniedSyncs, overrides, advisoryChecks, dnsVerdict, destinations, mirror, ...declared].includes(path)
       || ofOthers.includes(path)
       || path.endsWith('/counts')
     )

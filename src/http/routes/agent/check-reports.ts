@@ -21,7 +21,8 @@ const statusVerbs = [
   ['fail', 'critical'],
 ] as const
 
-const details = 'With `node`, reports a check of that [external node](../../declared-data.md#external-nodes).'
+const details =
+  'The header `X-Muster-TTL` of the response has the TTL in seconds. With `node`, reports a check of that [external node](../../declared-data.md#external-nodes).'
 
 const checkWriteRequirement: RequestRequirements = {
   checkedByHandler: '`service:write` on the service of the check, or `node:write`',
@@ -82,7 +83,8 @@ async function reportStatus(
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.reportTtl(id, status, output, request.cause())
-  return empty()
+  const kind = agent.checks().get(id)?.definition?.kind
+  return empty(200, kind?.type === 'ttl' ? ['X-Muster-TTL', String(kind.ttl / 1000)] : [])
 }
 
 async function reportExternal(

@@ -2,7 +2,9 @@ import { MusterError } from '../../../lib/errors.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
+import { waiting } from '../../parameters.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { destinationsHandler } from './destinations.js'
 import { dnsVerdict } from './dns-verdict.js'
 
 /** `/v1/agent/dns`: this agent's DNS settings and token, and whether a name resolves. */
@@ -35,6 +37,20 @@ export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
       requires: { checkedByHandler: 'the verdict is unknown unless the token may read what the name stands for' },
       filtersBy: ['node', 'service'],
       handler: request => dnsVerdict(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/dns/destinations/*',
+    accepts: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'List the instances that a program should use',
+      details:
+        "The path ends with the name of a service, or with the DNS name of a service or a prepared query. The agent selects the instances as for a DNS answer, but with the caller's token. Those with the lowest `Rank` are in that answer, and share the traffic by `Weight`. The others are for failover, in the order of their ranks. The read may be stale. A prepared query does not block, and its response has no index.",
+      parameters: { index: waiting.index ?? '', wait: waiting.wait ?? '' },
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: destinationsHandler(deps),
     },
   },
 ]
