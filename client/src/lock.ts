@@ -53,6 +53,7 @@ export class Lock implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #renewals: NodeJS.Timeout
   #expiry: NodeJS.Timeout | undefined
+  #released: Promise<void> | undefined
   #confirmedAt = -Infinity
   #lastAttemptAt = -Infinity
 
@@ -69,11 +70,13 @@ export class Lock implements AsyncDisposable {
     return this.#lost.signal
   }
 
-  /** Releases the lock. Never throws: if the agent is unreachable, the lock expires with its TTL. */
-  async release(): Promise<void> {
-    if (this.#stopped.signal.aborted) return
+  /**
+   * Releases the lock. Call it also after a loss, because the servers may still hold the key for this session. Never
+   * throws: if the agent is unreachable, the lock expires with its TTL.
+   */
+  release(): Promise<void> {
     this.#stop()
-    await releaseAndDestroy(this.#lockSession)
+    return (this.#released ??= releaseAndDestroy(this.#lockSession))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

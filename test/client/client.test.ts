@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import t from 'tap'
 import { AgentError, Client, pick, type Instance } from '../../client/src/index.js'
 import { startAgent } from '../support/agent-process.js'
@@ -182,6 +183,17 @@ t.test('a client library lock has one holder at a time, and is lost when its age
   await lost
   t.match(second.signal.reason, { message: 'the lock on job is lost: the agent has not responded for 5 s' })
   await second.release()
+})
+
+t.test('a lock that was lost to a stalled agent is free once it is released', async t => {
+  const agent = await startAgent(t)
+  const client = new Client({ address: `127.0.0.1:${agent.http}` })
+  const lock = await client.lock('job', { ttl: 60 })
+  agent.child.kill('SIGSTOP')
+  await once(lock.signal, 'abort').finally(() => agent.child.kill('SIGCONT'))
+  await lock.release()
+  t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
+  t.notMatch(await (await agent.api('/v1/kv/job')).text(), '"Session"')
 })
 
 t.test('a failed client library request throws an AgentError that names the method and URL', async t => {
