@@ -4,7 +4,7 @@ import { pause } from './pause.js'
 import { onAbort } from './on-abort.js'
 import type { Warn } from './retries.js'
 
-/** Checks the application's health. It fails by throwing, rejecting or returning `false`. Any other result passes. */
+/** Checks the application's health. It fails if it throws, or returns `false` or a `Response` that is not `ok`. */
 export type Health = () => unknown
 
 /** The body of `PUT /v1/agent/check/update/ID`. */
@@ -21,7 +21,7 @@ const maxOutputLength = 4096
 
 /** Calls the application's `health` for one TTL check. */
 export class HealthProbe {
-  readonly #checkId: string
+  readonly checkId: string
   readonly #health: Health | undefined
   readonly #timeoutSeconds: number
   readonly #warn: Warn
@@ -30,7 +30,7 @@ export class HealthProbe {
   /** @throws TypeError if `health` is not a function */
   constructor(checkId: string, health: Health | undefined, warn: Warn, intervalSeconds = 0) {
     if (health !== undefined && typeof health !== 'function') throw new TypeError('"health" must be a function')
-    this.#checkId = checkId
+    this.checkId = checkId
     this.#health = health
     this.#timeoutSeconds = Math.max(minTimeoutSeconds, intervalSeconds)
     this.#warn = warn
@@ -51,7 +51,7 @@ export class HealthProbe {
     if (report === undefined && !this.#isHanging)
       this.#warn(
         new AgentError(
-          `"health" has not returned within ${this.#timeoutSeconds} s, so ${this.#checkId} gets no heartbeat`,
+          `"health" has not returned within ${this.#timeoutSeconds} s, so ${this.checkId} gets no heartbeat`,
         ),
       )
     this.#isHanging = report === undefined
@@ -61,24 +61,37 @@ export class HealthProbe {
 
 async function reportOf(health: Health): Promise<HealthReport> {
   try {
-    return (await health()) === false ? { Status: 'critical', Output: '"health" returned false' } : passing
+    const result = await health()
+    if (result === false) return { Status: 'critical', Output: '"health" returned false' }
+    if (!isResponse(result)) return passing
+    // An unread body would hold its connection.
+    if (result.body instanceof ReadableStream) result.body.cancel().catch(() => undefined)
+    return result.ok ? passing : { Status: 'critical', Output: `"health" returned status ${result.status}` }
   } catch (error) {
     return { Status: 'critical', Output: reasonOf(error).slice(0, maxOutputLength) }
   }
 }
 
-/** @throws AgentError */
+/** Avoids `instanceof`, because undici has a `Response` of its own. */
+const isResponse = (value: unknown): value is Response => Object.prototype.toString.call(value) === '[object Response]'
+
+/**
+ * Resolves with the TTL of the check in seconds, if the agent tells it.
+ * @throws AgentError
+ */
 export async function sendReport(
   agent: Agent,
   checkId: string,
   report: HealthReport,
   signal?: AbortSignal,
-): Promise<void> {
+): Promise<number | undefined> {
   const id = pathPart(checkId).replaceAll('%3A', ':')
   const request = { method: 'PUT', signal, isRepeatable: true } as const
   // `fail` would put the output into the URL, which is limited in size and may be logged.
-  if (report.Status === 'passing') await agent.request(`agent/check/pass/${id}`, request)
-  else await agent.request(`agent/check/update/${id}`, { ...request, body: JSON.stringify(report) })
+  const { headers } = await (report.Status === 'passing'
+    ? agent.request(`agent/check/pass/${id}`, request)
+    : agent.request(`agent/check/update/${id}`, { ...request, body: JSON.stringify(report) }))
+  return Number(headers['x-muster-ttl']) || undefined
 }
 
 /** For an unknown check, muster and Consul 1.10 return 500, and later versions of Consul return 404. */

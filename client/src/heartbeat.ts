@@ -1,11 +1,10 @@
 import { AgentError, withContext } from './agent-error.js'
 import { pathPart, type Agent } from './agent.js'
 import { toSeconds, type Duration } from './duration.js'
-import { HealthProbe, isUnknownCheck, sendReport, type Health } from './health.js'
+import { HealthProbe, isUnknownCheck, sendReport, type Health, type HealthReport } from './health.js'
+import { sendHeartbeats } from './heartbeat-loop.js'
 import { onAbort } from './on-abort.js'
-import { pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
-import { isDisconnected } from './worker.js'
 
 export interface HeartbeatOptions {
   /** The time between two heartbeats: at most a third of the check's `ttl`. Defaults to 1 second. */
@@ -71,30 +70,19 @@ export class Heartbeat implements AsyncDisposable {
     }, stopSeconds * 1000).unref()
   }
 
-  /** Also retries after a denial, because an operator can grant the permission. */
   async #run(probe: HealthProbe, intervalMs: number): Promise<void> {
-    const { signal } = this.#stopped
+    const { signal: stopped } = this.#stopped
     const retries = new Retries(error => {
       this.#warn(withContext(`the heartbeat of ${this.#checkId} is waiting for ${awaitedAfter(error)}`, error))
     })
+    // A stop waits for the response, because the agent could apply an aborted heartbeat after the final report.
+    const send = async (report: HealthReport | undefined): Promise<number | undefined> =>
+      report && sendReport(this.#agent, this.#checkId, report, this.#overdue.signal)
     // The caller may not have finished setting up what `health` uses.
     await Promise.resolve()
-    while (!signal.aborted) {
-      // The other workers may still serve, so a disconnected worker leaves the status to them.
-      if (isDisconnected()) return
-      let nextAt = performance.now() + intervalMs
-      const report = await probe.run(signal)
-      try {
-        // A stop waits for the response, because the agent could apply an aborted heartbeat after the final report.
-        if (report !== undefined) await sendReport(this.#agent, this.#checkId, report, this.#overdue.signal)
-        retries.succeeded()
-      } catch (error) {
-        if (!(error instanceof AgentError)) throw error
-        if (!this.#overdue.signal.aborted) nextAt = performance.now() + Math.min(intervalMs, retries.failed(error))
-      }
-      await pause(Math.max(1, nextAt - performance.now()), signal)
-    }
-    await this.#reportStopped()
+    await sendHeartbeats({ probe, intervalMs, send, retries, warn: this.#warn, stopped })
+    // The other workers may still serve, so a disconnected worker leaves the status to them.
+    if (stopped.aborted) await this.#reportStopped()
   }
 
   async #reportStopped(): Promise<void> {

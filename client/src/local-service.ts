@@ -6,7 +6,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { AgentError } from './agent-error.js'
 import { pathPart, type Agent, type AgentRequestOptions } from './agent.js'
 import { toSeconds } from './duration.js'
-import { HealthProbe, isUnknownCheck, sendReport, type Health } from './health.js'
+import { HealthProbe, isUnknownCheck, sendReport, type Health, type HealthReport } from './health.js'
 import { pause } from './pause.js'
 import type { Warn } from './retries.js'
 import { serviceJson, type ServiceDefinition, type ServiceJson } from './service-definition.js'
@@ -51,14 +51,18 @@ export class LocalService {
   readonly id: string
   /** In seconds. */
   readonly ttl: number | undefined
+  /** Undefined unless the service has a TTL check. */
+  readonly probe: HealthProbe | undefined
   readonly #agent: Agent
   readonly #warn: Warn
   readonly #owner = randomUUID()
   readonly #encodedId: string
   readonly #json: ServiceJson
   readonly #digest: string
-  /** Undefined unless the service has a TTL check. */
-  readonly #probe: HealthProbe | undefined
+  /** The latest result of `health`; undefined if it hangs. */
+  #report: HealthReport | undefined
+  /** Renewals run one at a time. */
+  #renewal: Promise<unknown> = Promise.resolve()
   #lastState: State = { owner: 'none' }
   /** The number of registrations since a renewal last had nothing to repair. */
   #writes = 0
@@ -74,7 +78,7 @@ export class LocalService {
     this.#agent = agent
     this.#warn = warn
     this.#encodedId = pathPart(this.id)
-    if (this.ttl !== undefined) this.#probe = new HealthProbe(`service:${this.id}`, health, warn)
+    if (this.ttl !== undefined) this.probe = new HealthProbe(`service:${this.id}`, health, warn)
     else if (health !== undefined) throw new TypeError('"health" requires a service whose check has a "ttl"')
   }
 
@@ -104,14 +108,30 @@ export class LocalService {
     if (state.hash === hash) await pause(retryAt - performance.now(), signal)
   }
 
-  /** Sends a heartbeat. Registers again if the owner is leaving, or the agent has lost the service or its TTL check. */
-  async renew(signal: AbortSignal): Promise<void> {
-    const writes = this.#writes
-    try {
-      await this.#renew(await this.#observe(signal), signal)
-    } finally {
-      if (this.#writes === writes) this.#writes = 0
-    }
+  /** Registers again if the owner is leaving, or the agent has lost the service. */
+  renew(signal: AbortSignal, hasReport = false): Promise<void> {
+    const renewal = this.#renewal.then(async () => {
+      const writes = this.#writes
+      try {
+        await this.#renew(await this.#observe(signal), signal, hasReport)
+      } finally {
+        if (this.#writes === writes) this.#writes = 0
+      }
+    })
+    this.#renewal = renewal.catch(() => undefined)
+    return renewal
+  }
+
+  /** Sends the first heartbeat. */
+  async reportFirst(signal: AbortSignal | undefined): Promise<void> {
+    this.#report = await this.probe?.run(signal)
+    await this.#heartbeat()
+  }
+
+  /** Renews the service, and sends a heartbeat unless another process owns it. Restores a lost TTL check. */
+  report(report: HealthReport | undefined, signal: AbortSignal): Promise<void> {
+    this.#report = report
+    return this.renew(signal, true)
   }
 
   /** Does nothing if another registration has replaced the service, or takes it over. */
@@ -139,13 +159,13 @@ export class LocalService {
     return state
   }
 
-  async #renew({ owner, phase }: State, signal: AbortSignal): Promise<void> {
+  async #renew({ owner, phase }: State, signal: AbortSignal, hasReport: boolean): Promise<void> {
     if (owner === 'none') return this.register()
     if (owner === 'twin' && phase !== 'shared') await this.#write('shared')
     else if (phase === 'leaving') return this.register('shared')
     if (owner === 'other') throw new AgentError('another process or a file has registered the same ID', { status: 409 })
     try {
-      await this.#heartbeat(signal)
+      if (hasReport) await this.#heartbeat(signal)
     } catch (error) {
       if (!(error instanceof AgentError) || !isUnknownCheck(error)) throw error
       // A sibling may have another kind of check.
@@ -173,8 +193,7 @@ export class LocalService {
   }
 
   async #heartbeat(signal?: AbortSignal): Promise<void> {
-    const report = await this.#probe?.run(signal)
-    if (report !== undefined) await sendReport(this.#agent, `service:${this.id}`, report, signal)
+    if (this.#report !== undefined) await sendReport(this.#agent, `service:${this.id}`, this.#report, signal)
   }
 
   async #checks(): Promise<{ maintenance: CheckEntry | undefined; hasOthers: boolean }> {

@@ -1,5 +1,6 @@
 import { AgentError, withContext } from './agent-error.js'
-import type { Health } from './health.js'
+import type { Health, HealthReport } from './health.js'
+import { sendHeartbeats } from './heartbeat-loop.js'
 import type { LocalService } from './local-service.js'
 import { pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
@@ -47,6 +48,7 @@ export async function register(service: LocalService, { signal }: RegisterOption
   for (;;) {
     try {
       await service.register()
+      await service.reportFirst(signal)
       if (signal?.aborted !== true) return new Registration(service, warn)
     } catch (error) {
       if (!(error instanceof AgentError) || error.refused) throw error
@@ -60,23 +62,38 @@ export async function register(service: LocalService, { signal }: RegisterOption
   }
 }
 
-/** Also retries after a denial, because an operator can restore the permission. */
+/** The service is watched beside its heartbeats, so that a slow `health` delays no handover. */
 async function renewUntil(stopped: AbortSignal, service: LocalService, warn: Warn): Promise<void> {
-  const intervalMs = Math.min(renewalSeconds, (service.ttl ?? Infinity) / 3) * 1000
+  const { probe, ttl } = service
+  const intervalMs = Math.min(renewalSeconds, (ttl ?? Infinity) / 3) * 1000
   const retries = new Retries(error => {
     warn(withContext(`cannot renew the registration of ${service.id}; retrying`, error))
   })
+  const send = (report: HealthReport | undefined) => service.report(report, stopped).then(() => ttl)
+  await Promise.all([
+    followChanges(stopped, service, intervalMs, probe === undefined ? retries : undefined),
+    probe && sendHeartbeats({ probe, intervalMs, send, retries, warn, stopped }),
+  ])
+}
+
+/** @param retries undefined if the heartbeats report the failures */
+async function followChanges(
+  stopped: AbortSignal,
+  service: LocalService,
+  intervalMs: number,
+  retries: Retries | undefined,
+): Promise<void> {
   for (;;) {
     await service.untilChanged(intervalMs, stopped)
     if (isDisconnected()) return
     try {
       stopped.throwIfAborted()
       await service.renew(stopped)
-      retries.succeeded()
+      retries?.succeeded()
     } catch (error) {
       if (stopped.aborted) return
       if (!(error instanceof AgentError)) throw error
-      retries.failed(error)
+      retries?.failed(error)
     }
   }
 }

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Client } from '../../client/src/index.js'
 import { deferred } from '../../src/lib/async/deferred.js'
@@ -35,6 +36,8 @@ t.test('heartbeats report to a check that a file declares', async t => {
     const outcomes: readonly (readonly [() => unknown, string])[] = [
       [() => undefined, 'passing'],
       [() => Promise.reject(new Error('the database is down')), 'critical: the database is down'],
+      [() => new Response('fine'), 'passing'],
+      [() => new Response('', { status: 503 }), 'critical: "health" returned status 503'],
       [() => 0, 'passing'],
       [() => Promise.resolve(false), 'critical: "health" returned false'],
       [() => JSON.parse('') as unknown, 'critical: Unexpected end of JSON input'],
@@ -88,6 +91,31 @@ t.test('heartbeats report to a check that a file declares', async t => {
     await untilState(agent, 'service:api', 'passing')
     await t.rejects(client.register({ name: 'other' }, { health: () => true }), /requires .* "ttl"/)
     t.strictSame(warnings, [])
+  })
+
+  await t.test('the time that "health" takes is part of the interval, also in a registration', async t => {
+    const gaps: number[] = []
+    let endedAt = 0
+    async function health() {
+      gaps.push(performance.now() - endedAt)
+      await sleep(5100 / 3)
+      endedAt = performance.now()
+    }
+    const registration = await client.register({ name: 'slow', check: { ttl: 5 } }, { health })
+    await until('"health" has run a few times', () => gaps.length > 3)
+    await registration.deregister()
+    t.ok(Math.min(...gaps.slice(2)) < 5000 / 3, `no whole interval lies between two calls: ${gaps.join()}`)
+    t.strictSame(warnings, [])
+  })
+
+  await t.test('heartbeats that are further apart than the TTL cause one warning', async t => {
+    const heartbeat = client.heartbeat('hanging', { interval: 2 })
+    await until('the heartbeat warns', () => warnings.length > 0)
+    await heartbeat.stop()
+    const registration = await client.register({ name: 'late', check: { ttl: 1 } }, { health: () => sleep(1100) })
+    await until('the registration warns', () => warnings.length > 1)
+    await registration.deregister()
+    t.match(warnings.splice(0), [/hanging are 2.0 s apart, so its TTL of 1 s .* "interval"/, /service:late .* faster/])
   })
 
   await t.test('"register" accepts a relative check', async t => {

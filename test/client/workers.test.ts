@@ -34,7 +34,7 @@ t.test('the workers of an application share a client library registration', asyn
   await t.test('a worker sends the heartbeats for a killed worker with other metadata', async t => {
     await start({ version: 'two' })
     await agent.api('/v1/agent/check/fail/service:web', { method: 'PUT' })
-    await first.renew(signal)
+    await first.report({ Status: 'passing', Output: '' }, signal)
     t.match(await read('checks'), '"passing"')
     t.match(await read(), '"two"')
   })
