@@ -40,6 +40,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   'unread': () => import('./unread.js'),
   'cluster': () => import('./cluster.js'),
   'client': () => import('./client.js'),
+  'fetch': () => import('./fetch.js'),
   'idle': () => import('./idle.js'),
   'encrypt': () => import('./encrypt.js'),
   'page': () => import('./web-ui.js'),

@@ -86,7 +86,16 @@ export async function bundleTests(entryPoints) {
     // `npm run coverage` would count removed code as covered.
     treeShaking: false,
     // These packages load their own files at run time.
-    external: [...unbundled, 'tap', 'playwright-core', 'protobufjs', '@grpc/grpc-js', 'vscode-json-languageservice'],
+    external: [
+      ...unbundled,
+      'tap',
+      'playwright-core',
+      'protobufjs',
+      '@grpc/grpc-js',
+      'vscode-json-languageservice',
+      'msw',
+      'nock',
+    ],
     format: 'esm',
     platform: 'node',
     target: 'node20.19',

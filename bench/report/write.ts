@@ -13,7 +13,7 @@ import type { Costs } from './sizing.js'
 export const published = [
   ...['new-file', 'commands', 'scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
   ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'load'],
-  ...['watches', 'reconnect', 'deploy'],
+  ...['watches', 'reconnect', 'deploy', 'fetch'],
 ]
 
 const firstLine = (command: string, ...args: readonly string[]): string =>

@@ -1,5 +1,4 @@
-// Checks the arguments that plain JavaScript can get wrong. A call that an earlier release accepted
-// throws only if its result would be wrong, and otherwise warns.
+// Checks the arguments that plain JavaScript can get wrong.
 import { types } from 'node:util'
 import { AgentError } from './agent-error.js'
 import type { Warn } from './retries.js'
@@ -17,45 +16,33 @@ export function warningOnce(warn: Warn): WarnOnce {
   }
 }
 
-export function optionsProblem(call: string, options: unknown, known: readonly string[]): string | undefined {
+/** @throws TypeError for an unknown option, since a misspelled one could change the result unnoticed */
+export function assertOptions(call: string, options: unknown, known: readonly string[]): void {
   const expected = `{ ${known.join(', ')} }`
   if (typeof options !== 'object' || options === null || options instanceof URL || options instanceof AbortSignal)
-    return `${call} reads its options only from an object: ${expected}`
+    throw new TypeError(`${call} reads its options only from an object: ${expected}`)
   const unknown = Object.keys(options).filter(key => !known.includes(key))
-  return unknown.length === 0
-    ? undefined
-    : `${call} has no option "${unknown.join('" or "')}"; it reads only ${expected}`
+  if (unknown.length > 0)
+    throw new TypeError(`${call} has no option "${unknown.join('" or "')}"; it reads only ${expected}`)
+  const { signal } = options as { readonly signal?: unknown }
+  if (signal !== undefined && signal !== null && !('throwIfAborted' in Object(signal)))
+    throw new TypeError('"signal" must be an AbortSignal, such as controller.signal or AbortSignal.timeout(5000)')
 }
 
-export function serviceProblem(call: string, name: unknown, options: { readonly tag?: unknown }): string | undefined {
-  if (typeof name !== 'string') return `${call} requires the name of a service`
+/** @throws TypeError */
+export function assertService(call: string, name: unknown, options: { readonly tag?: unknown }): void {
+  assertOptions(call, options, ['tag', 'datacenter', 'signal'])
+  if (typeof name !== 'string') throw new TypeError(`${call} requires the name of a service`)
   if (/\.(?:service|query)\.(?:[^.]+\.)?consul\.?$/i.test(name))
-    return `${call} requires a service name such as "web", not a DNS name`
-  if (Array.isArray(options.tag)) return `${call} accepts one tag, not a list`
+    throw new TypeError(`${call} requires a service name such as "web", not a DNS name`)
+  if (Array.isArray(options.tag)) throw new TypeError(`${call} accepts one tag, not a list`)
   if (typeof options.tag === 'object' && optionalString(options.tag)?.startsWith('[object ') === true)
-    return `${call} requires a string as its tag`
-  return optionsProblem(call, options, ['tag', 'datacenter', 'signal'])
-}
-
-/** @throws TypeError if the write would ignore a condition, or delete fewer keys than intended */
-export function writeProblem(call: string, options: unknown): string | undefined {
-  const problem = optionsProblem(call, options, ['cas'])
-  for (const [key, value] of Object.entries(options ?? {})) {
-    if (key === 'cas' && value === '') throw new TypeError('"cas" must be an index')
-    if (key !== 'cas' && /^(?:cas|acquire|release|recurse)$/i.test(key) && (Boolean(value) || value === 0))
-      throw new TypeError(`${call} has no option "${key}"; use { cas }, client.lock or kv.deletePrefix`)
-  }
-  return problem
+    throw new TypeError(`${call} requires a string as its tag`)
 }
 
 /** Avoids `instanceof` and prototypes, because under Jest an object can come from another realm. */
 export const isPlainObject = (value: unknown): value is object =>
   Object.prototype.toString.call(value) === '[object Object]'
-
-export const signalProblem = (signal: unknown): string | undefined =>
-  signal === undefined || signal === null || 'throwIfAborted' in Object(signal)
-    ? undefined
-    : '"signal" must be an AbortSignal, such as controller.signal or AbortSignal.timeout(5000)'
 
 export const flagProblem = (option: string, value: unknown): string | undefined =>
   value === undefined || typeof value === 'boolean'
@@ -65,12 +52,14 @@ export const flagProblem = (option: string, value: unknown): string | undefined 
 const isBinary = (value: unknown): boolean =>
   ArrayBuffer.isView(value) || types.isArrayBuffer(value) || value instanceof Blob
 
-/** @throws TypeError if the value would be stored as a string such as "[object Object]" */
+/** @throws TypeError if the value is undefined, or would be stored as a string such as "[object Object]" */
 export function valueProblem(call: string, value: unknown): string | undefined {
   if (typeof value === 'string' || isBinary(value)) return undefined
   const requirement = `${call} requires a string or a Uint8Array`
-  if (/\[object \w+\]/.test(String(value))) throw new TypeError(`${requirement}; use JSON.stringify for an object`)
-  return `${requirement}; it stores ${value === undefined || value === null ? 'an empty value' : 'String(value)'} instead`
+  if (value === undefined) throw new TypeError(`${requirement}, found undefined; pass '' for an empty value`)
+  if (/\[object \w+\]/.test(optionalString(value) ?? ''))
+    throw new TypeError(`${requirement}; use JSON.stringify for an object`)
+  return `${requirement}; it stores ${value === null ? 'an empty value' : 'String(value)'} instead`
 }
 
 /** Copies binary data at once, because the caller may reuse its buffer while the request is queued. */

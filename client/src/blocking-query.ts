@@ -1,4 +1,4 @@
-import type { Agent, AgentReply } from './agent.js'
+import type { AgentReply, AgentRequestOptions } from './agent.js'
 import { pause, type Background } from './pause.js'
 
 /** Minimum interval between requests, in milliseconds. Some agents respond even though nothing has changed. */
@@ -10,15 +10,19 @@ export interface BlockingOptions extends Background {
   readonly query?: Readonly<Record<string, string | undefined>>
 }
 
+interface Requester<Body> {
+  request(path: string, options: AgentRequestOptions): Promise<AgentReply<Body>>
+}
+
 /** Repeats a blocking query. Each response arrives when the result changes or after `wait` seconds. */
 export class BlockingQuery<Body> {
-  readonly #agent: Agent
+  readonly #agent: Requester<Body>
   readonly #path: string
   readonly #options: BlockingOptions
   #index = 0
   #notBefore = 0
 
-  constructor(agent: Agent, path: string, options: BlockingOptions) {
+  constructor(agent: Requester<Body>, path: string, options: BlockingOptions) {
     this.#agent = agent
     this.#path = path
     this.#options = options
@@ -34,7 +38,7 @@ export class BlockingQuery<Body> {
     const waitIndex = this.#index
     this.#index = 0
     const { query, wait, isBackground } = this.#options
-    const reply = await this.#agent.request<Body>(this.#path, {
+    const reply = await this.#agent.request(this.#path, {
       query: { ...query, index: waitIndex },
       wait,
       isBackground,

@@ -1,20 +1,17 @@
+import type { Socket } from 'node:net'
 import { defaultAddress } from './address.js'
 import { Agent } from './agent.js'
 import {
+  assertOptions,
+  assertService,
   flagProblem,
   optionalString,
-  optionsProblem,
-  serviceProblem,
-  signalProblem,
   valueProblem,
   warningOnce,
   type WarnOnce,
 } from './arguments.js'
 import { millisecondsProblem } from './duration.js'
 import { fromEnvironment } from './environment.js'
-import { fetchService } from './fetch/fetch-service.js'
-import { serviceRequest, type FetchOptions } from './fetch/service-request.js'
-import { watchedServices } from './fetch/watched-services.js'
 import { Heartbeat, type HeartbeatOptions } from './heartbeat.js'
 import type { Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
@@ -22,6 +19,14 @@ import { LocalService } from './local-service.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import { register, type RegisterOptions, type Registration } from './registration.js'
 import type { Warn } from './retries.js'
+import { connect, type ConnectOptions } from './routing/connect.js'
+import { serviceDispatcher } from './routing/dispatcher.js'
+import { Failover } from './routing/failover.js'
+import { fetchService, type FetchOptions } from './routing/fetch.js'
+import { secureContextOf, type ServiceTls } from './routing/instance-pools.js'
+import type { ServiceDispatcher } from './routing/lazy-dispatcher.js'
+import type { WatchedService } from './routing/watched-service.js'
+import { watchedServices } from './routing/watched-services.js'
 import { definitionProblem, type ServiceDefinition } from './service-definition.js'
 import { lookup, ServiceWatch, type ServiceOptions } from './service-watch.js'
 
@@ -33,6 +38,8 @@ export interface ClientOptions {
   readonly token?: string | undefined
   /** PEM certificates of the CAs to trust for an `https://` address, root or intermediate. Default: those of Node.js. */
   readonly ca?: string | undefined
+  /** The CA and the client certificate for `https://` requests to services. */
+  readonly serviceTls?: ServiceTls | undefined
   /** Receives the failures that the client retries or cannot throw. Must not throw. Default: a process warning. */
   readonly onWarning?: Warn | undefined
 }
@@ -44,12 +51,15 @@ const emitWarning: Warn = ({ message }) => {
 /** Client for a muster or Consul agent. The clients of a process share connections; there is nothing to close. */
 export class Client {
   readonly kv: KeyValues
+  /** An undici dispatcher that sends each request to an instance of the service that the URL's host names. */
+  readonly dispatcher: ServiceDispatcher
   readonly #agent: Agent
   readonly #warn: Warn
   readonly #warnOnce: WarnOnce
 
   /** @throws TypeError if an option or a variable is invalid */
   constructor(options: ClientOptions = {}) {
+    assertOptions('new Client', options, ['address', 'token', 'ca', 'serviceTls', 'onWarning'])
     // Both come from one source, so that a token never goes to an address that was meant for another token.
     const { address = defaultAddress, token } =
       options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
@@ -57,9 +67,9 @@ export class Client {
     const warn = options.onWarning ?? emitWarning
     this.#warn = typeof warn === 'function' ? warn : emitWarning
     this.#warnOnce = warningOnce(this.#warn)
-    this.#warnOnce(optionsProblem('new Client', options, ['address', 'token', 'ca', 'onWarning']))
     if (this.#warn !== warn) this.#warnOnce('"onWarning" must be a function')
     this.kv = new KeyValues(this.#agent, this.#warn)
+    this.dispatcher = serviceDispatcher(this.#serviceOf, options.serviceTls && secureContextOf(options.serviceTls))
   }
 
   /**
@@ -68,8 +78,8 @@ export class Client {
    * it is aborted first
    */
   async register(service: ServiceDefinition, options: RegisterOptions = {}): Promise<Registration> {
+    assertOptions('register', options, ['signal', 'health'])
     const local = new LocalService(this.#agent, service, this.#warn, options.health)
-    this.#warnOnce(optionsProblem('register', options, ['signal', 'health']))
     this.#warnOnce(definitionProblem(service))
     return register(local, options, this.#warn)
   }
@@ -80,23 +90,30 @@ export class Client {
    * @throws TypeError if an argument is invalid
    */
   heartbeat(checkId: string, options: HeartbeatOptions = {}): Heartbeat {
-    // A misspelled `health` would report a failing application as healthy.
-    const problem =
-      optionsProblem('heartbeat', options, ['interval', 'health', 'signal']) ?? signalProblem(options.signal)
-    if (problem !== undefined) throw new TypeError(problem)
+    assertOptions('heartbeat', options, ['interval', 'health', 'signal'])
     this.#warnOnce(millisecondsProblem({ interval: options.interval }))
     return new Heartbeat(this.#agent, checkId, options, this.#warn)
   }
 
   /**
-   * Sends a request to a healthy instance of the service that the URL's host names, as in `http://users/42`. Tries
-   * other instances while that is safe. Returns a response with any status, and does not follow redirects.
+   * The global `fetch` for a URL whose host names a service, as in `http://users/42`. Tries other instances while that
+   * is safe. It is bound, so a library can use it as its `fetch`.
    * @throws ServiceError if there is no healthy instance or no response; AgentError if the instances are unknown;
    * TypeError if an argument is invalid; the signal's reason if it is aborted
    */
-  async fetch(url: string | URL, options: FetchOptions = {}): Promise<Response> {
-    const request = await serviceRequest(url, options)
-    return fetchService(request, watchedServices.use(this.#agent, request.url.hostname, this.#warn))
+  readonly fetch: (input: string | URL | Request, options?: FetchOptions) => Promise<Response> = (input, options) =>
+    fetchService(this.dispatcher, this.#serviceOf, input, options ?? {})
+
+  /**
+   * Opens a TCP connection to an instance of a service. The name may be a DNS name, as with `fetch`.
+   * @throws ServiceError if no instance accepts it; AgentError if the instances are unknown; TypeError if an argument
+   * is invalid; the signal's reason if it is aborted
+   */
+  async connect(name: string, options: ConnectOptions = {}): Promise<Socket> {
+    assertOptions('connect', options, ['signal'])
+    if (typeof name !== 'string' || !/^[^:/]+$/.test(name))
+      throw new TypeError('connect requires the name of a service, such as "db", without a scheme or a port')
+    return connect(new Failover(this.#serviceOf(name.toLowerCase()), 'the connection'), options)
   }
 
   /**
@@ -106,14 +123,13 @@ export class Client {
    * signal's reason if it is aborted
    */
   async lookup(name: string, options: ServiceOptions = {}): Promise<Instance[]> {
-    const problem = serviceProblem('lookup', name, options)
-    if (problem !== undefined) throw new TypeError(problem)
+    assertService('lookup', name, options)
     return lookup(this.#agent, name, options)
   }
 
   /** Watches the instances of a service. Iterate over the result with `for await`. */
   service(name: string, options: ServiceOptions = {}): ServiceWatch {
-    this.#warnOnce(serviceProblem('service', name, options))
+    assertService('service', name, options)
     return new ServiceWatch(this.#agent, name, options, this.#warn)
   }
 
@@ -122,10 +138,12 @@ export class Client {
    * @throws AgentError if the agent rejects a request; the signal's reason if it is aborted before the lock is acquired
    */
   async lock(key: string, options: LockOptions = {}): Promise<Lock> {
-    this.#warnOnce(optionsProblem('lock', options, ['ttl', 'value', 'signal', 'deadline']))
+    assertOptions('lock', options, ['ttl', 'value', 'signal', 'deadline'])
     this.#warnOnce(millisecondsProblem({ ttl: options.ttl }))
     this.#warnOnce(flagProblem('deadline', options.deadline))
     this.#warnOnce(valueProblem('the value of a lock', options.value ?? ''))
     return acquireLock(this.#agent, key, options, this.#warn)
   }
+
+  readonly #serviceOf = (name: string): WatchedService => watchedServices.use(this.#agent, name, this.#warn)
 }

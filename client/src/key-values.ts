@@ -1,13 +1,5 @@
 import type { Agent, AgentRequestOptions } from './agent.js'
-import {
-  flagProblem,
-  optionsProblem,
-  toBody,
-  valueProblem,
-  warningOnce,
-  writeProblem,
-  type WarnOnce,
-} from './arguments.js'
+import { assertOptions, flagProblem, toBody, valueProblem, warningOnce, type WarnOnce } from './arguments.js'
 import { keyPath, prefixPath, toEntry, type KeyValueEntry, type StoredEntry } from './key-entry.js'
 import { KeyWatch, type KeyWatchOptions } from './key-watch.js'
 import type { Warn } from './retries.js'
@@ -57,25 +49,24 @@ export class KeyValues {
 
   /**
    * Writes a value. Returns false if the `cas` check failed.
-   * @throws TypeError if the value is an object without a string form
+   * @throws TypeError if the value is undefined, or an object without a string form
    */
   async put(key: string, value: string | Uint8Array, options: WriteOptions = {}): Promise<boolean> {
     this.#warnOnce(valueProblem('kv.put', value))
-    this.#warnOnce(writeProblem('kv.put', options))
-    return this.#write(key, { method: 'PUT', query: { cas: options.cas }, body: await toBody(value) })
+    return this.#write(key, { method: 'PUT', query: casQuery('kv.put', options), body: await toBody(value) })
   }
 
   /** Deletes a key. Returns false if the `cas` check failed. */
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
-    this.#warnOnce(writeProblem('kv.delete', options))
-    return this.#write(key, { method: 'DELETE', query: { cas: options.cas } })
+    return this.#write(key, { method: 'DELETE', query: casQuery('kv.delete', options) })
   }
 
   /**
    * Deletes all keys that start with the prefix.
    * @throws TypeError if the prefix is empty, which usually comes from an unset variable
    */
-  async deletePrefix(prefix: string): Promise<void> {
+  async deletePrefix(prefix: string, options: Record<string, never> = {}): Promise<void> {
+    assertOptions('kv.deletePrefix', options, [])
     if (/^\/*$/.test(prefix)) throw new TypeError('an empty prefix would delete all keys')
     await this.#write(prefix, { method: 'DELETE', query: { recurse: '' } })
   }
@@ -95,7 +86,13 @@ export class KeyValues {
   }
 
   #checkRead(call: string, options: ReadOptions): void {
-    this.#warnOnce(optionsProblem(call, options, ['stale', 'signal']))
+    assertOptions(call, options, ['stale', 'signal'])
     this.#warnOnce(flagProblem('stale', options.stale))
   }
+}
+
+function casQuery(call: string, options: WriteOptions): Record<string, number | undefined> {
+  assertOptions(call, options, ['cas'])
+  if (String(options.cas) === '') throw new TypeError('"cas" must be an index')
+  return { cas: options.cas }
 }

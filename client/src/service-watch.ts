@@ -3,7 +3,6 @@ import { pathPart, type Agent } from './agent.js'
 import { optionalString } from './arguments.js'
 import { BlockingQuery } from './blocking-query.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
-import type { Background } from './pause.js'
 import type { Warn } from './retries.js'
 import { wait, WatchLoop, type WatchEvents } from './watch-loop.js'
 
@@ -41,16 +40,14 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
   readonly #agent: Agent
   readonly #name: string
   readonly #options: ServiceOptions
-  readonly #background: Background
   readonly #loop: WatchLoop<Instance>
 
-  constructor(agent: Agent, name: string, options: ServiceOptions, warn: Warn, background: Background = {}) {
+  constructor(agent: Agent, name: string, options: ServiceOptions, warn: Warn) {
     super()
     this.#agent = agent
     this.#name = name
     this.#options = options
-    this.#background = background
-    this.#loop = new WatchLoop(this, warn, background)
+    this.#loop = new WatchLoop(this, warn)
   }
 
   /** The last known instances. Empty before the first response. */
@@ -70,7 +67,7 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Instance[], void, undefined> {
     const path = `health/service/${pathPart(this.#name)}`
-    const options = { wait, query: healthQuery(this.#options), isBackground: this.#background.isBackground }
+    const options = { wait, query: healthQuery(this.#options) }
     const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, options)
     yield* this.#loop.run(query, usable, this.#options.signal)
   }

@@ -11,7 +11,8 @@ t.test('the client library rejects a KV value that would be lost, and warns once
   const { client, warnings } = recordingClient(stub.port)
   for (const value of [{ a: 1 }, [{}], Promise.resolve('')])
     await t.rejects(client.kv.put('n', untyped(value)), /JSON.stringify/)
-  for (const value of [undefined, 1, true, new Uint8Array([97]).buffer]) await client.kv.put('n', untyped(value))
+  await t.rejects(client.kv.put('n', untyped(undefined)), /found undefined/)
+  for (const value of [null, 1, true, new Uint8Array([97]).buffer]) await client.kv.put('n', untyped(value))
   t.strictSame(
     stub.requests.map(line => line.split(' ')[2]),
     [undefined, '1', 'true', 'a'],
@@ -19,14 +20,28 @@ t.test('the client library rejects a KV value that would be lost, and warns once
   t.match(warnings.join('\n'), /^.*an empty value.*\n.*String\(value\).*$/)
 })
 
-t.test('the client library warns about the options that its constructor ignores', async t => {
-  const calls = t.capture(process, 'emitWarning')
-  for (const options of ['127.0.0.1:18500', { host: '127.0.0.1', port: 18_500 }])
-    t.doesNotThrow(() => new Client(untyped(options)))
-  t.match(calls.args(), [[/only from an object: \{ address/], [/no option "host"/]])
+t.test('a misspelled option throws in every call but fetch', async t => {
+  const stub = await startApiStub(t, {})
+  const { client } = recordingClient(stub.port)
+  const options = untyped({ typo: undefined })
+  for (const call of [
+    () => new Client(options),
+    () => new Client({ serviceTls: options }),
+    () => client.register({ name: 'web' }, options),
+    () => client.heartbeat('web', options),
+    () => client.connect('web', options),
+    () => client.lookup('web', options),
+    () => client.service('web', options),
+    () => client.lock('a', options),
+    ...(['get', 'list', 'watch', 'delete', 'deletePrefix'] as const).map(name => () => client.kv[name]('a', options)),
+    () => client.kv.put('a', '', options),
+  ])
+    await t.rejects(async (): Promise<unknown> => call(), { name: 'TypeError', message: /no option "typo"/ })
+  t.throws(() => new Client(untyped('127.0.0.1:18500')), /only from an object: \{ address/)
+  t.strictSame(stub.requests, [])
 })
 
-t.test('an invalid name or option is an error in a client library lookup, and a warning in a watch', async t => {
+t.test('an invalid name or option is an error in a client library lookup and watch', async t => {
   const { client, warnings } = recordingClient((await startApiStub(t, {})).port)
   for (const [name, options, message] of [
     [undefined, {}, /name of a service/],
@@ -35,8 +50,7 @@ t.test('an invalid name or option is an error in a client library lookup, and a 
     ['web', { tag: ['a', 'b'] }, /one tag/],
   ] as const) {
     await t.rejects(client.lookup(untyped(name), untyped(options)), { name: 'TypeError', message })
-    client.service(untyped(name), untyped(options))
-    t.match(warnings.pop(), message)
+    t.throws(() => client.service(untyped(name), untyped(options)), { name: 'TypeError', message })
   }
   client.service('billing.service')
   t.strictSame(warnings, [], 'a service name may have dots')
@@ -64,9 +78,9 @@ t.test('a client library call throws if its result would be wrong, and otherwise
   ])
     await t.rejects(async (): Promise<unknown> => call(), { name: 'TypeError' })
   t.strictSame(stub.requests, [])
-  t.equal(await client.kv.put(untyped(1), '', untyped({ flags: 1 })), true)
+  t.equal(await client.kv.put(untyped(1), ''), true)
   client.kv.watch('a', { stale: untyped('false') })
-  t.match(warnings, [/no option "flags"/, /"stale" .* counts as true/])
+  t.match(warnings, [/"stale" .* counts as true/])
 })
 
 t.test('the client library accepts a URL, treats null as unset, and can read stale keys', async t => {

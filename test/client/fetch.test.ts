@@ -1,55 +1,17 @@
 // The requests of client.fetch, against real servers and a stub that lists them.
 import { once } from 'node:events'
-import http from 'node:http'
+import type http from 'node:http'
 import net from 'node:net'
 import { Readable } from 'node:stream'
-import { text } from 'node:stream/consumers'
-import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib'
-import t, { type Test } from 'tap'
-import { watchedServices } from '../../client/src/fetch/watched-services.js'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
 import { Client, type FetchOptions } from '../../client/src/index.js'
+import { watchedServices } from '../../client/src/routing/watched-services.js'
 import { deferred } from '../../src/lib/async/deferred.js'
-import { startApiStub } from '../support/api-stub.js'
 import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
-import { healthEntries } from './health-entries.js'
-
-/** No server listens on it. */
-const closedPort = 1
-
-/** A client for which `web` has these ports, in order of priority. */
-async function clientOf(t: Test, ...ports: readonly number[]): Promise<Client> {
-  const agent = await startApiStub(t, { 'GET /v1/health/service/web': { body: healthEntries(ports) } })
-  t.teardown(() => {
-    watchedServices.removeAll(`http://127.0.0.1:${agent.port}`)
-  })
-  return new Client({ address: `127.0.0.1:${agent.port}`, token: 'secret-token' })
-}
-
-const serve = (t: Test, handler: http.RequestListener): Promise<number> => listening(t, http.createServer(handler))
-
-/** Responds with the method, the URL and the body of the request. */
-async function echo(t: Test) {
-  const received: http.IncomingHttpHeaders[] = []
-  const port = await serve(t, (request, response) => {
-    received.push(request.headers)
-    text(request).then(
-      body => response.end(`${request.method} ${request.url} ${body}`),
-      () => undefined,
-    )
-  })
-  return { port, received }
-}
-
-/** Closes the connection once a request has arrived. */
-async function crashing(t: Test) {
-  const received: string[] = []
-  const port = await serve(t, (request, response) => {
-    received.push(request.method ?? '')
-    response.destroy()
-  })
-  return { port, received }
-}
+import { destinationEntries } from './destination-entries.js'
+import { clientOf, closedPort, crashing, echo, serve } from './instances.js'
 
 const stream = (...chunks: string[]) => Readable.from(chunks.map(chunk => Buffer.from(chunk)))
 
@@ -57,10 +19,13 @@ t.test('a request has the method, headers and body of the caller, and never the 
   const { port, received } = await echo(t)
   const client = await clientOf(t, port)
   const cases: readonly (readonly [FetchOptions, string, http.IncomingHttpHeaders])[] = [
-    [{}, 'GET /a%20b?c=d ', { 'host': 'web', 'accept-encoding': 'gzip, br' }],
-    [{ headers: [['Host', 'shop.example']], redirect: 'manual' } as FetchOptions, 'GET', { host: 'shop.example' }],
-    [{ method: 'patch', body: 'é' }, 'PATCH /a%20b?c=d é', { 'content-length': '2' }],
-    [{ method: 'PUT', body: 'abc', headers: { 'content-length': '1' } }, 'abc', { 'content-length': '3' }],
+    [{}, 'GET /a%20b?c=d ', { host: 'web' }],
+    [
+      { method: 'PATCH', body: 'é', errorPolicy: 'none' } as FetchOptions,
+      'PATCH /a%20b?c=d é',
+      { 'content-length': '2' },
+    ],
+    [{ method: 'PUT', body: 'abc', headers: { 'Content-Length': '3' } }, 'abc', { 'content-length': '3' }],
     [{ method: 'POST', body: new URLSearchParams({ a: '1' }) }, 'a=1', { 'content-type': 'x-www-form-urlencoded' }],
     [{ method: 'DELETE', body: stream('a', 'b') }, 'DELETE /a%20b?c=d ab', { 'transfer-encoding': 'chunked' }],
     [
@@ -74,6 +39,15 @@ t.test('a request has the method, headers and body of the caller, and never the 
     t.match(await (await client.fetch('http://web/a b?c=d#e', options)).text(), body)
     t.match(received.at(-1), headers)
   }
+  const form = new FormData()
+  form.set('field', 'value')
+  const { fetch }: { fetch: typeof globalThis.fetch } = client
+  for (const method of ['POST', 'PUT']) {
+    const body = await (await fetch(new Request('http://web/', { method, body: form }))).text()
+    t.match(body, `--${received.at(-1)?.['content-type']?.split('boundary=')[1]}\r\n`, 'a Request')
+  }
+  const incoming = new Request('http://other/', { method: 'PUT', body: 'passed on' })
+  t.equal(await (await fetch('http://web/', incoming)).text(), 'PUT / passed on')
   t.notMatch(JSON.stringify(received), 'secret-token')
 })
 
@@ -87,39 +61,31 @@ t.test('any status is returned with its headers, and a redirect is not followed'
     [503, 'body'],
     [204, ''],
     [304, ''],
-  ] as const) {
-    const response = await client.fetch(`http://web/${status}`)
-    t.strictSame(
-      [response.status, await response.text(), response.headers.getSetCookie(), response.url],
-      [status, body, ['a=1', 'b=2'], `http://web/${status}`],
-    )
-  }
+  ] as const)
+    for (const options of [{}, { method: 'PUT', body: new Blob(['upload']) }]) {
+      const response = await client.fetch(`http://web/${status}`, options)
+      t.strictSame(
+        [response.status, await response.text(), response.headers.getSetCookie(), response.url],
+        [status, body, ['a=1', 'b=2'], `http://web/${status}`],
+      )
+    }
   t.equal((await client.fetch('http://web/200', { method: 'HEAD' })).body, null)
-  await t.rejects(client.fetch('http://web/999'), { name: 'ServiceError', message: /invalid response/ })
 })
 
-t.test('a response is decompressed', async t => {
-  const bodies: Record<string, Buffer> = {
-    'gzip': gzipSync('text'),
-    'deflate': deflateSync('text'),
-    'br': brotliCompressSync('text'),
-    'gzip, BR': brotliCompressSync(gzipSync('text')),
-    'identity': Buffer.from('text'),
-    'x-gzip': gzipSync('text').subarray(0, -4),
-  }
-  const port = await serve(t, ({ headers }, response) => {
-    const encoding = String(headers['x-encoding'])
-    response
-      .writeHead(200, { 'content-encoding': encoding })
-      .end(headers['x-empty'] ? '' : (bodies[encoding] ?? 'other'))
+t.test('a followed redirect stays in the service only if it has the same host', async t => {
+  const outside = await echo(t)
+  const port = await serve(t, ({ url = '' }, response) => {
+    if (url === '/end') response.end('the end')
+    else if (url === '/crash') response.destroy()
+    else response.writeHead(303, { location: url.slice('/?'.length) }).end()
   })
   const client = await clientOf(t, port)
-  const read = async (encoding: string, more = {}) =>
-    (await client.fetch('http://web/', { headers: { 'x-encoding': encoding, ...more } })).text()
-  for (const encoding of Object.keys(bodies).slice(0, -1)) t.equal(await read(encoding), 'text', encoding)
-  t.equal(await read('gzip', { 'x-empty': 'yes' }), '')
-  for (const encoding of ['x-gzip', 'gzip,gzip']) await t.rejects(read(encoding), /incomplete or damaged/)
-  await t.rejects(read('br,br,br,br,br,br'), /more than 5 encodings/)
+  const follow = (location: string) => client.fetch(`http://web/?${location}`, { method: 'POST', redirect: 'follow' })
+  t.equal(await (await follow('/end')).text(), 'the end')
+  t.equal(await (await client.fetch(new Request('http://web/?/end'))).text(), 'the end', 'the default of a Request')
+  t.equal(await (await follow(`http://localhost:${outside.port}/`)).text(), 'GET / ')
+  await t.rejects(follow('http://localhost/'), { cause: { code: 'ECONNREFUSED' } })
+  await t.rejects(follow('/crash'), { code: 'MAYBE_SENT' })
 })
 
 t.test('a response is streamed, and its connection closes when the reader stops', async t => {
@@ -146,16 +112,7 @@ t.test('a response is streamed, and its connection closes when the reader stops'
 
   const broken = await open()
   responses.at(-1)?.destroy()
-  await t.rejects(broken.reader.read(), { name: 'ServiceError', message: /incomplete/ })
-})
-
-t.test('a small response that the caller ignores does not hold its connection', async t => {
-  const server = http.createServer((_request, response) => response.end('ignored'))
-  const client = await clientOf(t, await listening(t, server))
-  let connections = 0
-  server.on('connection', () => connections++)
-  for (let i = 0; i < 20; i++) await client.fetch('http://web/')
-  t.ok(connections <= 2, `${connections} connections`)
+  await t.rejects(broken.reader.read(), { name: 'TypeError' })
 })
 
 t.test('any request tries another instance if it cannot connect', async t => {
@@ -166,34 +123,53 @@ t.test('any request tries another instance if it cannot connect', async t => {
 })
 
 t.test('a request that an instance may have received is repeated only if that is safe', async t => {
-  const cases: readonly (readonly [FetchOptions, boolean])[] = [
-    [{ method: 'GET' }, true],
-    [{ method: 'PUT', body: 'a' }, true],
-    [{ method: 'PUT', body: new Blob(['a']) }, true],
-    [{ method: 'DELETE' }, true],
-    [{ method: 'PUT', body: stream('a') }, false],
-    [{ method: 'POST' }, false],
-    [{ method: 'PATCH', body: 'a' }, false],
+  const cases: readonly (readonly [() => FetchOptions, boolean])[] = [
+    [() => ({ method: 'GET' }), true],
+    [() => ({ method: 'PUT', body: 'a' }), true],
+    [() => ({ method: 'PUT', body: new Blob(['a']) }), true],
+    [() => ({ method: 'DELETE' }), true],
+    [() => ({ method: 'POST', body: 'a', retry: true }), true],
+    [() => ({ method: 'POST', retry: true }), true],
+    [() => ({ method: 'PUT', body: stream('a'), duplex: 'half' }), false],
+    [() => ({ method: 'PUT', body: 'a', retry: false }), false],
+    [() => ({ method: 'GET', retry: false }), false],
+    [() => ({ method: 'GET', retry: 0 as never }), false],
+    [() => ({ method: 'POST', retry: 3 as never }), false],
+    [() => ({ method: 'PATCH', body: 'a' }), false],
   ]
-  for (const [options, isRepeated] of cases) {
-    const first = await crashing(t)
-    const second = await echo(t)
-    const client = await clientOf(t, first.port, second.port)
-    const result = await client.fetch('http://web/?secret', options).then(response => response.text(), String)
-    t.match(result, isRepeated ? `${options.method} /` : /^ServiceError: .* is not repeated .*: web-0 at [^?]*$/)
-    t.equal(second.received.length, Number(isRepeated))
-    await client.fetch('http://web/')
-    t.strictSame(first.received, [options.method], 'the next request avoids the instance')
-  }
+  for (const [optionsOf, isRepeated] of cases)
+    for (const isRequest of [false, true]) {
+      const options = optionsOf()
+      const first = await crashing(t)
+      const second = await echo(t)
+      const client = await clientOf(t, first.port, second.port)
+      const url = 'http://web/?secret'
+      const call = isRequest
+        ? client.fetch(new Request(url, options as RequestInit), { retry: options.retry })
+        : client.fetch(url, options)
+      const failure = { code: 'MAYBE_SENT', instance: { id: 'web-0', port: first.port }, message: /^[^?]*effect[^?]*$/ }
+      if (isRepeated) t.equal(await (await call).text(), `${options.method} /?secret ${options.body ? 'a' : ''}`)
+      else await t.rejects(call, failure)
+      t.equal(second.received.length, Number(isRepeated))
+      await client.fetch('http://web/')
+      t.strictSame(first.received, [options.method], 'the next request avoids the instance')
+    }
 })
 
-t.test('each instance is tried once, even one that has just failed', async t => {
-  const { port, received } = await crashing(t)
-  const client = await clientOf(t, closedPort, port)
-  for (const count of [1, 2]) {
-    await t.rejects(client.fetch('http://web/'), /GET request to web failed on every instance \(2 tried\): web-1 at /)
-    t.equal(received.length, count)
-  }
+t.test('a request is delivered at most twice, and a failed connection does not count', async t => {
+  for (const options of [{}, { method: 'PUT', body: 'a' }])
+    for (const count of [1, 4]) {
+      const instances = await Promise.all(Array.from({ length: count }, () => crashing(t)))
+      const client = await clientOf(t, closedPort, ...instances.map(({ port }) => port))
+      await t.rejects(client.fetch('http://web/', options), { code: 'MAYBE_SENT' })
+      t.equal(instances.flatMap(({ received }) => received).length, 2)
+    }
+})
+
+t.test('a request that may have arrived is never reported as not sent', async t => {
+  const client = await clientOf(t, (await crashing(t)).port, closedPort)
+  await t.rejects(client.fetch('http://web/'), { code: 'MAYBE_SENT', instance: { id: 'web-0' } })
+  await t.rejects((await clientOf(t, closedPort)).fetch('http://web/'), { code: 'NOT_SENT', instance: { id: 'web-0' } })
 })
 
 t.test('an idle connection that the only instance closes costs no request', async t => {
@@ -207,32 +183,42 @@ t.test('an idle connection that the only instance closes costs no request', asyn
   for (let i = 0; i < 4; i++) t.equal(await (await client.fetch('http://web/')).text(), 'ok')
 })
 
-t.test(
-  'an instance is avoided after a timeout, but not after the caller has cancelled or its body has failed',
-  async t => {
-    let arrived = deferred<void>()
-    const hanging = await serve(t, () => {
-      arrived.resolve()
-    })
-    const other = await echo(t)
-    const client = await clientOf(t, hanging, other.port)
-    const body = new Readable({ read: () => undefined })
-    const upload = client.fetch('http://web/', { method: 'PUT', body })
+t.test('an abort counts against an instance only if that has answered nothing for a while', async t => {
+  let arrived = deferred<void>()
+  const primary = await serve(t, ({ url }, response) => {
+    if (url === '/') response.end('primary')
+    else arrived.resolve()
+  })
+  const client = await clientOf(t, primary, (await echo(t)).port)
+  const next = async () => (await client.fetch('http://web/')).text()
+  async function abortAfter(work: () => Promise<unknown>, options: FetchOptions = {}) {
+    arrived = deferred()
+    const controller = new AbortController()
+    const pending = client.fetch('http://web/slow', { ...options, signal: controller.signal })
     await arrived.promise
-    body.destroy(new Error('the file is unreadable'))
-    await t.rejects(upload, /the file is unreadable/)
-    for (const reason of [new Error('cancelled'), new DOMException('too slow', 'TimeoutError')]) {
-      arrived = deferred()
-      const controller = new AbortController()
-      const pending = client.fetch('http://web/', { signal: controller.signal })
-      await arrived.promise
-      controller.abort(reason)
-      t.equal(await pending.catch((error: unknown) => error), reason)
-    }
-    t.strictSame(other.received, [])
-    t.equal(await (await client.fetch('http://web/')).text(), 'GET / ')
-  },
-)
+    await work()
+    controller.abort(new Error('given up'))
+    await t.rejects(pending, { message: 'given up' })
+  }
+  await abortAfter(() => Promise.all([next(), sleep(200)]))
+  t.equal(await next(), 'primary', 'it has answered another request')
+  const body = new Readable({ read: () => undefined })
+  body.push('the first part')
+  await abortAfter(() => sleep(200), { method: 'PUT', body })
+  t.equal(await next(), 'primary', 'it has waited for an upload')
+  await abortAfter(() => sleep(200))
+  t.equal(await next(), 'GET / ')
+})
+
+t.test('an upload fails if its stream fails, or differs from its Content-Length', async t => {
+  const client = await clientOf(t, (await echo(t)).port, closedPort)
+  const unreadable = new Readable({ read: () => unreadable.destroy(new Error('the file is unreadable')) })
+  await t.rejects(client.fetch('http://web/', { method: 'PUT', body: unreadable }), {
+    cause: { message: /unreadable/ },
+  })
+  const tooShort = { method: 'PUT', body: stream('abc', 'd'), headers: { 'content-length': '9' } }
+  await t.rejects(client.fetch('http://web/', tooShort), { cause: { code: 'UND_ERR_REQ_CONTENT_LENGTH_MISMATCH' } })
+})
 
 t.test('an instance that does not complete the handshake is skipped', async t => {
   let connections = 0
@@ -243,6 +229,26 @@ t.test('an instance that does not complete the handshake is skipped', async t =>
   const client = await clientOf(t, silent, closedPort)
   await t.rejects(client.fetch('https://web/', { method: 'POST' }), /\(2 tried\): web-1 .*ECONNREFUSED/)
   await until('the first instance was tried', () => connections === 1)
+})
+
+t.test('an instance is avoided if a caller has given up before the connection was ready', async t => {
+  const connections = [0, 0]
+  const ports = connections.map((_, at) =>
+    listening(
+      t,
+      net.createServer(() => connections[at]!++),
+    ),
+  )
+  const client = await clientOf(t, ...(await Promise.all(ports)))
+  for (const at of [0, 1]) {
+    const controller = new AbortController()
+    const pending = client.fetch('https://web/', { signal: controller.signal })
+    await until('the handshake hangs', () => connections[at] === 1)
+    await sleep(200)
+    controller.abort(new Error('given up'))
+    await t.rejects(pending, { message: 'given up' })
+  }
+  t.strictSame(connections, [1, 1])
 })
 
 t.test('an instance is not blamed for the time in which this process was blocked', async t => {
@@ -256,7 +262,7 @@ t.test('an instance is not blamed for the time in which this process was blocked
 t.test('a request that has run out of instances finds one that the watch has yet to report', async t => {
   let ports = [closedPort]
   const agent = await serve(t, ({ url }, response) => {
-    if (!url?.includes('index=')) response.end(JSON.stringify(healthEntries(ports)))
+    if (!url?.includes('index=')) response.end(JSON.stringify(destinationEntries(ports)))
   })
   t.teardown(() => {
     watchedServices.removeAll(`http://127.0.0.1:${agent}`)
@@ -270,6 +276,7 @@ t.test('a request that has run out of instances finds one that the watch has yet
 t.test('the error for a service without an instance names the service and muster explain', async t => {
   await t.rejects((await clientOf(t)).fetch('http://web/'), {
     name: 'ServiceError',
+    code: 'NO_INSTANCE',
     message: 'the service web has no healthy instance; run "muster explain web" to see why',
   })
   await t.rejects((await clientOf(t, 0)).fetch('http://web/'), /has a port/)
@@ -280,19 +287,13 @@ t.test('invalid arguments are rejected before any request', async t => {
   const cases: readonly (readonly [unknown, unknown, RegExp])[] = [
     ['web/42', {}, /requires a URL/],
     ['ftp://web/', {}, /requires a URL/],
-    [new Request('http://web/'), {}, /requires a URL/],
     ['http://web:8080/', {}, /must not have a port/],
     ['http://me:secret@web/', {}, /user name or password/],
-    ['http://web.service.consul/', {}, /not a DNS name/],
-    ['http://web/', { redirect: 'follow' }, /no option "redirect"/],
-    ['http://web/', { timeout: 5 }, /no option "timeout"/],
-    ['http://web/', { signal: new AbortController() }, /must be an AbortSignal/],
+    ['http://web/', { signal: new AbortController() }, /AbortSignal/],
     ['http://web/', AbortSignal.abort(), /only from an object/],
-    ['http://web/', new Request('http://web/'), /only from an object/],
     ['http://web/', { body: 'a' }, /cannot have body/],
     ['http://web/', { method: 'POST', body: { a: 1 } }, /JSON.stringify/],
     ['http://web/', { headers: { authorization: 'a\nsecret' } }, /^the name or value of a header is invalid$/],
-    ['http://web/', { headers: { authorization: 'a\u0001secret' } }, /^the name or value of a header is invalid$/],
     ['http://web/', { servername: 'web' }, /requires an https/],
     ['https://web/', { servername: '' }, /must be a host name/],
   ]

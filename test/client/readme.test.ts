@@ -1,9 +1,12 @@
-// @requires npm
+// @requires npm pg_virtualenv
 import { spawn, type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
+import http from 'node:http'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { WebSocketServer } from 'ws'
 import { withoutNodeOptions, startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { listening } from '../support/listening.js'
 import { run } from '../support/run.js'
 import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -12,10 +15,24 @@ import { startWebServer } from '../support/web-server.js'
 
 const readme = fs.readFileSync('client/README.md', 'utf8')
 const [setup = '', ...examples] = fencedBlocks(readme, 'ts').map(({ text }) => text)
-const names = ['fetch', 'heartbeat', 'startAgent', 'register', 'watch', 'pick', 'cas', 'prefix', 'lock']
+const names = [
+  'fetch',
+  'undici',
+  'pg',
+  'agent',
+  'heartbeat',
+  'startAgent',
+  'register',
+  'watch',
+  'pick',
+  'cas',
+  'prefix',
+  'lock',
+]
 
 const commonJs = `import { Client, type KeyValueEntry } from 'muster-sd-client'
 export { startAgent } from 'muster-sd-client/testing'
+export const custom: typeof fetch = new Client().fetch
 export const copy = (entry: KeyValueEntry) => new Client().kv.put('copy', entry.value)`
 
 /** Runs a program, and throws unless it exits with 0. */
@@ -30,10 +47,14 @@ async function install(t: Test): Promise<string> {
   fs.mkdirSync(directory)
   fs.symlinkSync(process.cwd(), path.join(directory, '../muster'))
   fs.writeFileSync(path.join(directory, 'package.json'), '{"type":"module"}')
+  // So that npm needs no registry.
+  fs.cpSync('node_modules/undici', path.join(directory, 'node_modules/undici'), { recursive: true })
   const [command = 'false'] = /^npm install .*/m.exec(readme) ?? []
   await succeed(directory, 'sh', '-c', `${command} --offline --no-audit`)
   const installed = path.join(directory, 'node_modules/muster-sd-client')
   t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
+  for (const name of ['@types', 'axios', 'pg', 'ws'])
+    fs.symlinkSync(path.resolve('node_modules', name), path.join(directory, 'node_modules', name))
   for (const [i, example] of examples.entries())
     for (const extension of ['ts', 'js'])
       fs.writeFileSync(path.join(directory, `${names[i]}.${extension}`), `${setup}\n${example}`)
@@ -123,11 +144,30 @@ t.test("the examples in the client library's README compile and run against a re
   })
 
   await t.test("the README's examples call a service, pick an instance and start an agent", async t => {
-    const outputs = { fetch: '200 ok\n', pick: `127.0.0.1 ${web.port}\n`, startAgent: '[ 5432 ]\n' }
+    const outputs = { fetch: '200 ok\n', undici: '200 ok\n', pick: `127.0.0.1 ${web.port}\n`, startAgent: '[ 5432 ]\n' }
     for (const [example, output] of Object.entries(outputs)) {
       const { out, ended } = start(t, directory, example, agent)
       t.strictSame([await ended, out()], [0, output])
     }
+  })
+
+  await t.test("the README's examples connect with axios, ws and pg", async t => {
+    const server = http.createServer()
+    new WebSocketServer({ server }).on('connection', socket => {
+      socket.send('hello')
+    })
+    writeConf(path.join(agent.conf, 'chat.json'), { service: { name: 'chat', port: await listening(t, server) } })
+    await until('chat is registered', async () => (await agent.api('/v1/agent/service/chat')).ok)
+    const { out, ended } = start(t, directory, 'agent', agent)
+    t.strictSame([await ended, out()], [0, 'ok\nhello\n'])
+
+    const register = `import { Client } from 'muster-sd-client'
+      const registration = await new Client().register({ name: 'db', port: Number(process.env.PGPORT) })
+      await import('./pg.js').finally(() => registration.deregister())`
+    fs.writeFileSync(path.join(directory, 'with-db.js'), register)
+    const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}`, NODE_OPTIONS: '', TMPDIR: '/tmp' }
+    const result = await run('pg_virtualenv', ['-t', process.execPath, 'with-db.js'], { cwd: directory, env })
+    t.match(result, { code: 0, out: '[ { sum: 2 } ]' })
   })
 
   await t.test("the README's heartbeat example passes its check until SIGTERM", async t => {

@@ -4,6 +4,7 @@ import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { startAgent, type StartAgentOptions } from '../../client/src/testing.js'
 import { findMuster } from '../../client/src/testing/find-muster.js'
@@ -39,6 +40,19 @@ t.test('test agents serve their own files at once, take no fixed port, and leave
     [await isUp(first.httpAddress), await isUp(second.httpAddress), fs.readdirSync(temporary)],
     [false, false, []],
   )
+})
+
+t.test("a test agent loads the project's directory, stays on loopback, and lets files override settings", async t => {
+  const root = temporaryDirectory(t, { conf: {}, bad: { 'web.json': '{ "servce": {} }' } })
+  const service = { name: 'web', port: 80, check: { args: ['./bin/muster', 'version'], interval: '1m' } }
+  const settings = { enable_local_script_checks: true, node_name: 'real', addresses: { http: '192.0.2.1' } }
+  fs.writeFileSync(path.join(root, 'conf/web.json'), JSON.stringify({ service, ...settings }))
+  const agent = await startAgent({ configDir: path.join(root, 'conf'), files: { 'a.json': { node_name: 'test' } } })
+  t.match(await agent.client.lookup('web'), [{ node: 'test' }], 'a relative path starts at the current directory')
+  await agent.stop()
+  t.strictSame(fs.readdirSync(path.join(root, 'conf')), ['web.json'])
+  await t.rejects(startAgent({ configDir: pathToFileURL(path.join(root, 'bad')) }), /bad\/web.json:1:3 error/)
+  await t.rejects(startAgent({ configDir: 'missing' }), /missing/)
 })
 
 t.test('a test agent starts with ACLs, and warns about a file that it skips', async t => {

@@ -28,7 +28,7 @@ t.test('a client library lock reports why it waits for its agent', async t => {
   t.match(warnings, [/the lock on job is waiting for the agent: .*No cluster leader/])
 })
 
-t.test('the client library warns about milliseconds, a URL as an address, and each unknown option', async t => {
+t.test('the client library warns about milliseconds, and a URL as an address', async t => {
   const signal = AbortSignal.abort()
   const warningsOf = async (call: (client: Client) => Promise<unknown>): Promise<string> => {
     const { client, warnings } = recordingClient((await startApiStub(t, {})).port)
@@ -39,7 +39,6 @@ t.test('the client library warns about milliseconds, a URL as an address, and ea
   const lock = (options: object) => warningsOf(client => client.lock('job', { ...options, signal }))
   t.match(await register({ check: { tcp: 'web:3000', interval: 10_000 } }), '"interval" is in seconds')
   t.match(await lock({ ttl: '15000' }), '"ttl" is in seconds')
-  t.match(await lock({ TTL: 30, timeout: 1 }), 'no option "TTL" or "timeout"')
   for (const address of ['http://web', '10.0.0.1:80']) t.match(await register({ address }), '"address" must be a host')
   t.equal(await register({ address: '::1', check: { ttl: '15000ms', deregisterAfter: 3600 } }), '')
 })

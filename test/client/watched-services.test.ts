@@ -1,10 +1,12 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import http from 'node:http'
 import t, { type Test } from 'tap'
 import { Agent } from '../../client/src/agent.js'
-import { WatchedServices, type WatchLimits } from '../../client/src/fetch/watched-services.js'
+import { WatchedServices, type WatchLimits } from '../../client/src/routing/watched-services.js'
 import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
-import { healthEntries } from './health-entries.js'
+import { destinationEntries } from './destination-entries.js'
 
 const never = 600_000
 
@@ -33,7 +35,7 @@ async function setUp(t: Test, limits: Partial<WatchLimits> = {}) {
     if (isLookup) state.lookups.push(name)
     if (state.isHanging) return
     response.writeHead((isLookup ? state.statuses.shift() : undefined) ?? 200, { 'x-consul-index': 1 })
-    response.end(JSON.stringify(healthEntries(state.ports)))
+    response.end(JSON.stringify(destinationEntries(state.ports)))
   })
   const address = `127.0.0.1:${await listening(t, server)}`
   const services = new WatchedServices({
@@ -67,6 +69,19 @@ t.test('clients share a watch only if they have the same token, and a watched se
   await untilWatched('web a', 'web b')
   t.strictSame(await portsOf('web'), [80])
   t.strictSame(state.lookups.sort(), ['web a', 'web b'])
+})
+
+t.test('a watch is not part of the trace of the request that has started it', async t => {
+  const { use, untilWatched } = await setUp(t)
+  const traces = new AsyncLocalStorage<string[]>()
+  const record = (message: unknown) =>
+    traces.getStore()?.push((message as { request: http.ClientRequest }).request.path)
+  subscribe('http.client.request.start', record)
+  t.teardown(() => unsubscribe('http.client.request.start', record))
+  const paths: string[] = []
+  await traces.run(paths, () => use('web'))
+  await untilWatched('web a')
+  t.strictSame(paths, ['/v1/agent/dns/destinations/web'])
 })
 
 t.test('services beyond the limit of watches are cached', async t => {

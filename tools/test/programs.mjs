@@ -46,6 +46,7 @@ export const packages = {
   'nginx': 'nginx-light',
   'npm': 'npm',
   'openssl': 'openssl',
+  'pg_virtualenv': 'postgresql',
   'pgrep': 'procps',
   'prlimit': 'util-linux',
   'setpriv': 'util-linux',

@@ -8,8 +8,8 @@ import type { Command } from './find-muster.js'
  * between the test and the agent. When its input closes, it stops the agent and removes the agent's directory.
  */
 const supervisor = `
-const [directory, program, ...args] = process.argv.slice(1)
-const agent = require('node:child_process').spawn(program, args, { cwd: directory, stdio: ['ignore', 1, 2] })
+const [directory, cwd, program, ...args] = process.argv.slice(1)
+const agent = require('node:child_process').spawn(program, args, { cwd, stdio: ['ignore', 1, 2] })
 const stop = () => {
   agent.kill()
   setTimeout(() => agent.kill('SIGKILL'), 5000)
@@ -25,15 +25,20 @@ agent.on('close', () => {
 
 const maxOutputLength = 16 * 1024
 
-/** An agent that ends with this process. It owns its working directory. */
+export interface ProcessContext {
+  readonly cwd: string
+  readonly env: NodeJS.ProcessEnv
+}
+
+/** An agent that ends with this process, and then removes its temporary directory. */
 export class AgentProcess {
   readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
   readonly #exited: Promise<void>
   #hasExited = false
   #output = ''
 
-  constructor(command: Command, directory: string, env: NodeJS.ProcessEnv) {
-    this.#child = spawn(process.execPath, ['-e', supervisor, directory, ...command], { env, stdio: 'pipe' })
+  constructor(command: Command, directory: string, { cwd, env }: ProcessContext) {
+    this.#child = spawn(process.execPath, ['-e', supervisor, directory, cwd, ...command], { env, stdio: 'pipe' })
     const record = (text: string): void => {
       if (this.#output.length < maxOutputLength) this.#output += text
     }

@@ -2,12 +2,13 @@ import { execFile } from 'node:child_process'
 import fs from 'node:fs/promises'
 import path from 'node:path'
 import { isPlainObject } from '../arguments.js'
+import type { ProcessContext } from './agent-process.js'
 import type { Command } from './find-muster.js'
 
 /** Maps file names to contents. Text and bytes are written as they are, and any other object as JSON. */
 export type ConfigFiles = Readonly<Record<string, string | Uint8Array | object>>
 
-/** The config directory, relative to the agent's working directory. Messages name files as `conf/web.json`. */
+/** In the agent's temporary directory. */
 export const configDirectory = 'conf'
 
 /** @throws TypeError if a name or a content is invalid */
@@ -35,10 +36,10 @@ function textOf(name: string, content: unknown): string | Uint8Array {
  * Resolves with the warnings of `muster validate`, or an empty string.
  * @throws Error with the text of `muster validate` if a file is invalid
  */
-export function validateFiles(muster: Command, directory: string, env: NodeJS.ProcessEnv): Promise<string> {
+export function validateFiles(muster: Command, paths: readonly string[], context: ProcessContext): Promise<string> {
   const [program, ...args] = muster
   return new Promise((resolve, reject) => {
-    execFile(program, [...args, 'validate', configDirectory], { cwd: directory, env }, (error, _stdout, stderr) => {
+    execFile(program, [...args, 'validate', '--', ...paths], context, (error, _stdout, stderr) => {
       if (error === null) resolve(stderr.trim())
       else reject(new Error(stderr.trim() || `cannot run muster validate: ${error.message}`))
     })

@@ -1,16 +1,19 @@
 import fs from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { optionsProblem } from '../arguments.js'
+import { fileURLToPath } from 'node:url'
+import { assertOptions } from '../arguments.js'
 import { Client } from '../client.js'
-import { watchedServices } from '../fetch/watched-services.js'
+import { watchedServices } from '../routing/watched-services.js'
 import { AgentProcess } from './agent-process.js'
 import { configDirectory, validateFiles, writeFiles, type ConfigFiles } from './config-files.js'
-import { findMuster, type Command } from './find-muster.js'
+import { findMuster } from './find-muster.js'
 import { untilReady, type AgentAddresses } from './readiness.js'
 
 export interface StartAgentOptions {
-  /** The files of the agent's config directory. */
+  /** A config directory to load, such as the project's own. The agent then runs in the current directory. */
+  readonly configDir?: string | URL | undefined
+  /** Config files, which are loaded after those of `configDir`. */
   readonly files?: ConfigFiles | undefined
 }
 
@@ -29,9 +32,10 @@ export interface TestAgent extends AsyncDisposable {
 const agentArguments = [
   'agent',
   '-dev',
-  `-config-dir=${configDirectory}`,
   '-bind=127.0.0.1',
   '-client=127.0.0.1',
+  '-advertise=127.0.0.1',
+  '-hcl=addresses { http = "127.0.0.1", dns = "127.0.0.1" }',
   ...['http', 'dns', 'server', 'serf-lan', 'serf-wan'].map(listener => `-${listener}-port=0`),
   '-https-port=-1',
   '-log-json=false',
@@ -48,29 +52,31 @@ const foreignVariable = /^(?:CONSUL_|MUSTER_|NODE_OPTIONS$|NOTIFY_SOCKET$)/
  * TypeError if an argument is invalid
  */
 export async function startAgent(options: StartAgentOptions = {}): Promise<TestAgent> {
-  const problem = optionsProblem('startAgent', options, ['files'])
-  if (problem !== undefined) throw new TypeError(problem)
+  assertOptions('startAgent', options, ['configDir', 'files'])
   const muster = findMuster(process.cwd(), process.env.PATH ?? '')
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreignVariable.test(name)))
-  const directory = await prepareDirectory(options.files ?? {}, muster, env)
-  const agent = new AgentProcess([...muster, ...agentArguments], directory, env)
+  const { configDir, files = {} } = options
+  const directory = await fs.mkdtemp(path.resolve(os.tmpdir(), 'muster-test-'))
+  let agent: AgentProcess
+  try {
+    await writeFiles(directory, files)
+    const cwd = configDir === undefined ? directory : process.cwd()
+    const paths = [
+      ...(configDir === undefined ? [] : [configDir instanceof URL ? fileURLToPath(configDir) : configDir]),
+      ...(Object.keys(files).length === 0 ? [] : [path.relative(cwd, path.join(directory, configDirectory))]),
+    ]
+    const warnings = paths.length === 0 ? '' : await validateFiles(muster, paths, { cwd, env })
+    if (warnings !== '') process.emitWarning(warnings, 'MusterWarning')
+    const command = [...muster, ...agentArguments, ...paths.map(one => `-config-dir=${one}`)] as const
+    agent = new AgentProcess(command, directory, { cwd, env })
+  } catch (error) {
+    await fs.rm(directory, { recursive: true, force: true })
+    throw error
+  }
   try {
     return testAgent(agent, await untilReady(agent))
   } catch (error) {
     await agent.stop()
-    throw error
-  }
-}
-
-async function prepareDirectory(files: ConfigFiles, muster: Command, env: NodeJS.ProcessEnv): Promise<string> {
-  const directory = await fs.mkdtemp(path.resolve(os.tmpdir(), 'muster-test-'))
-  try {
-    await writeFiles(directory, files)
-    const warnings = Object.keys(files).length === 0 ? '' : await validateFiles(muster, directory, env)
-    if (warnings !== '') process.emitWarning(warnings, 'MusterWarning')
-    return directory
-  } catch (error) {
-    await fs.rm(directory, { recursive: true, force: true })
     throw error
   }
 }

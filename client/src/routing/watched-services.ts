@@ -1,4 +1,4 @@
-// The services that `client.fetch` has called. The clients of a process share them.
+// The services that a client has called or connected to. The clients of a process share them.
 import type { Agent } from '../agent.js'
 import type { Warn } from '../retries.js'
 import { WatchedService, type ServiceTimings, type WatchSlots } from './watched-service.js'

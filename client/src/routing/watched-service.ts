@@ -1,9 +1,12 @@
+import { AsyncResource } from 'node:async_hooks'
+import { EventEmitter } from 'node:events'
 import { AgentError, withContext } from '../agent-error.js'
-import type { Agent } from '../agent.js'
-import type { Instance } from '../instance.js'
+import type { Agent, AgentReply } from '../agent.js'
+import { BlockingQuery } from '../blocking-query.js'
 import { backOff, pause } from '../pause.js'
 import { Retries, type Warn } from '../retries.js'
-import { lookup, ServiceWatch } from '../service-watch.js'
+import { wait, WatchLoop, type WatchEvents } from '../watch-loop.js'
+import { DestinationSource, type Destination } from './destinations.js'
 import { InstanceList } from './instance-list.js'
 
 export interface ServiceTimings {
@@ -20,6 +23,9 @@ export interface ServiceTimings {
 /** The requests for a service that is down must not keep the agent busy. */
 const recheckPauseMs = 50
 
+/** A watch outlives the request that starts it, so it must not be part of that request's trace. */
+const loadContext = new AsyncResource('MusterWatch')
+
 /** How many more watches may start. All services share it. */
 export interface WatchSlots {
   free: number
@@ -32,7 +38,8 @@ export interface WatchSlots {
 export class WatchedService {
   readonly list = new InstanceList()
   readonly agent: Agent
-  readonly #name: string
+  readonly name: string
+  readonly #source: DestinationSource
   readonly #timings: ServiceTimings
   readonly #slots: WatchSlots
   readonly #warn: Warn
@@ -41,14 +48,15 @@ export class WatchedService {
   #lastLookup: { readonly endedAt: number; readonly hasFailed: boolean } | undefined
   /** What requests wait for while a lookup updates the list. */
   #updating: Promise<void> | undefined
-  #rechecking: Promise<readonly Instance[] | undefined> | undefined
+  #rechecking: Promise<readonly Destination[] | undefined> | undefined
   #nextRecheckAt = 0
   #watch: { readonly ended: AbortController; readonly idleTimer: NodeJS.Timeout } | undefined
   #isClosed = false
 
   constructor(agent: Agent, name: string, timings: ServiceTimings, slots: WatchSlots, warn: Warn) {
     this.agent = agent
-    this.#name = name
+    this.name = name
+    this.#source = new DestinationSource(agent)
     this.#timings = timings
     this.#slots = slots
     this.#warn = warn
@@ -72,7 +80,7 @@ export class WatchedService {
    * Looks the service up for a request that has run out of instances, because `list` can be a moment late. The result
    * does not replace `list`, since a watch would not notice that.
    */
-  async recheck(): Promise<readonly Instance[]> {
+  async recheck(): Promise<readonly Destination[]> {
     this.#rechecking ??= this.#briefly(this.#pacedLookup())
     return (await this.#rechecking) ?? []
   }
@@ -93,7 +101,7 @@ export class WatchedService {
         continue
       }
       this.#updating = undefined
-      if (error !== undefined) throw withContext(`cannot look up ${this.#name}`, error)
+      if (error !== undefined) throw withContext(`cannot look up ${this.name}`, error)
       return
     }
   }
@@ -109,25 +117,31 @@ export class WatchedService {
   /** Updates the list and tries to start a watch, or returns the error. */
   async #tryLookup(): Promise<AgentError | undefined> {
     try {
-      const instances = await lookup(this.agent, this.#name, {})
-      if (this.#lastLookup?.hasFailed === true) this.list.updateAfterOutage(instances, performance.now())
-      else this.list.update(instances)
+      const { body = [], index } = await this.#lookup()
+      if (this.#lastLookup?.hasFailed === true) this.list.updateAfterOutage(body, performance.now())
+      else this.list.update(body)
+      this.#lastLookup = { endedAt: performance.now(), hasFailed: false }
+      this.#failures.succeeded()
+      // A prepared query has no index to wait for.
+      if (index > 0 && this.#slots.free > 0 && !this.#isClosed) void loadContext.runInAsyncScope(() => this.#runWatch())
+      return undefined
     } catch (error) {
       if (error instanceof AgentError) return error
       throw error
     }
-    this.#lastLookup = { endedAt: performance.now(), hasFailed: false }
-    this.#failures.succeeded()
-    if (this.#slots.free > 0 && !this.#isClosed) void this.#runWatch()
-    return undefined
   }
 
-  async #pacedLookup(): Promise<readonly Instance[] | undefined> {
+  /** Another datacenter or a prepared query can stall by itself, so the end of a DNS name selects the queue. */
+  #lookup(): Promise<AgentReply<Destination[]>> {
+    return this.#source.request(this.name, { queue: `lookups ${/\.(?:service|query)\..*/.exec(this.name)?.[0] ?? ''}` })
+  }
+
+  async #pacedLookup(): Promise<readonly Destination[] | undefined> {
     await pause(this.#nextRecheckAt - performance.now())
-    const instances = await lookup(this.agent, this.#name, {}).catch(() => undefined)
+    const reply = await this.#lookup().catch(() => undefined)
     this.#nextRecheckAt = performance.now() + recheckPauseMs
     this.#rechecking = undefined
-    return instances
+    return reply?.body
   }
 
   async #runWatch(): Promise<void> {
@@ -137,12 +151,14 @@ export class WatchedService {
     }, this.#timings.idleMs).unref()
     this.#watch = { ended, idleTimer }
     this.#slots.free--
-    const watch = new ServiceWatch(this.agent, this.#name, { signal: ended.signal }, this.#warn, { isBackground: true })
-    watch.on('fresh', () => {
-      this.list.updateAfterOutage(watch.instances, performance.now())
+    const events = new EventEmitter<WatchEvents>()
+    const loop = new WatchLoop<Destination>(events, this.#warn, { isBackground: true })
+    const query = new BlockingQuery(this.#source, this.name, { wait, isBackground: true })
+    events.on('fresh', () => {
+      this.list.updateAfterOutage(loop.items, performance.now())
     })
     try {
-      for await (const instances of watch) this.list.update(instances)
+      for await (const instances of loop.run(query, all => all, ended.signal)) this.list.update(instances)
     } catch {
       // The agent has rejected the watch. The next lookup reports why.
     }

@@ -1,0 +1,62 @@
+import type { Dispatcher } from 'undici'
+
+export interface AttemptFailure {
+  readonly error: NodeJS.ErrnoException
+  readonly isAborted: boolean
+}
+
+interface AttemptEvents {
+  /** Returns the status that the caller gets. */
+  readonly onResponse: (status: number) => number
+  readonly onFailure: (failure: AttemptFailure) => void
+}
+
+type Handler = Required<Dispatcher.DispatchHandler>
+
+/** Passes the events of one attempt on to the caller's handler, except for a failure before the response. */
+export class AttemptHandler implements Dispatcher.DispatchHandler {
+  /** Undefined while there is no connection. */
+  sentAt: number | undefined
+  readonly #handler: Dispatcher.DispatchHandler
+  readonly #events: AttemptEvents
+  #hasResponse = false
+
+  constructor(handler: Dispatcher.DispatchHandler, events: AttemptEvents) {
+    this.#handler = handler
+    this.#events = events
+  }
+
+  onRequestStart(...args: Parameters<Handler['onRequestStart']>): void {
+    this.sentAt = performance.now()
+    this.#handler.onRequestStart?.(...args)
+  }
+
+  onRequestUpgrade(...[controller, status, ...rest]: Parameters<Handler['onRequestUpgrade']>): void {
+    const passedOn = this.#onResponse(status)
+    this.#handler.onRequestUpgrade?.(controller, passedOn, ...rest)
+  }
+
+  onResponseStart(...[controller, status, ...rest]: Parameters<Handler['onResponseStart']>): void {
+    // An interim response, such as 100, may still be followed by a failure.
+    const passedOn = status < 200 ? status : this.#onResponse(status)
+    this.#handler.onResponseStart?.(controller, passedOn, ...rest)
+  }
+
+  onResponseData(...args: Parameters<Handler['onResponseData']>): void {
+    this.#handler.onResponseData?.(...args)
+  }
+
+  onResponseEnd(...args: Parameters<Handler['onResponseEnd']>): void {
+    this.#handler.onResponseEnd?.(...args)
+  }
+
+  onResponseError(controller: Dispatcher.DispatchController | undefined, error: Error): void {
+    if (this.#hasResponse && controller) this.#handler.onResponseError?.(controller, error)
+    else this.#events.onFailure({ error, isAborted: controller?.aborted === true })
+  }
+
+  #onResponse(status: number): number {
+    this.#hasResponse = true
+    return this.#events.onResponse(status)
+  }
+}
