@@ -22,7 +22,7 @@ export function rollbackCommand(rollback: Rollback, flags: ParsedFlags, { access
     `muster deploy ${rollback.commit}`,
     ...rollback.skip.map(host => flagText('skip', host)),
     ...rollback.first.map(host => flagText('first', host)),
-    ...(rollback.overwrite ?? []).map(host => flagText('overwrite', host)),
+    ...rollback.overwrite.map(host => flagText('overwrite', host)),
     ...rollback.allowedRemovals.map(name => flagText('allow-removal', name)),
     ...repeatedFlags.flatMap(name =>
       (flags.values.get(name) ?? []).map(one => flagText(name, withoutRequestSecrets(one))),

@@ -21,7 +21,7 @@ export interface Rollback {
   readonly skip: readonly string[]
   readonly first: readonly string[]
   /** The hosts that the servers can no longer ask for their files. */
-  readonly overwrite?: readonly string[]
+  readonly overwrite: readonly string[]
   readonly allowedRemovals: readonly string[]
   /** How that commit would reach the machines; undefined if it could not be read. */
   readonly access: Access | undefined
@@ -61,7 +61,7 @@ export async function planRollback(deps: DeployDeps, record: DeploymentRecord): 
     if (!signal.aborted && !(error instanceof MusterError)) throw error
     // The commit may have stopped the cluster. A rollback then reaches only the hosts of -first.
     const first = signal.aborted ? [] : [...record.states.keys()].filter(host => isTouched(record.states.get(host)))
-    return { commit, skip: request.skip, first, allowedRemovals: [], access: undefined }
+    return { commit, skip: request.skip, first, overwrite: [], allowedRemovals: [], access: undefined }
   }
 }
 
@@ -110,23 +110,16 @@ async function withNeededFlags(commit: OpenCommit, deps: DeployDeps, record: Dep
   const deployed = hosts.filter(({ name }) => !skipped.includes(name))
   const down = deployed.filter(({ absence }) => absence !== undefined).map(({ name }) => name)
   const missing = deployed.filter(({ base }) => base === 'missing').map(({ name }) => name)
-  const facts = {
-    hosts,
-    first: down,
-    skipped,
-    overwritten: [],
-    allowedRemovals: [],
-    commit: { ...commit, name: commit.id },
-  }
+  const cutOff = deployed.filter(({ name, noManifest }) => stateOf(name) === 'failed' && noManifest?.cause === 'failed')
+  const named = { ...commit, name: commit.id }
+  const facts = { hosts, first: down, skipped, overwritten: [], allowedRemovals: [], commit: named }
   const live = await cluster.liveServices(servicesAtRisk(hosts))
   const losses = checkStage({ ...facts, live }, { done: [], stages: planDeployment(facts).stages })
   return {
     commit: commit.id,
     skip: [...skip, ...skips],
     first: [...new Set([...losses.flatMap(({ starter }) => starter ?? []), ...down, ...missing])],
-    overwrite: deployed
-      .filter(({ name, noManifest }) => stateOf(name) === 'failed' && noManifest?.cause === 'failed')
-      .map(({ name }) => name),
+    overwrite: cutOff.map(({ name }) => name),
     allowedRemovals: losses.filter(({ isPermanent }) => isPermanent).map(({ name }) => name),
     access,
   }
