@@ -21,7 +21,8 @@ t.test('a watch handler runs at startup and when its result changes, but not on 
   const before = descriptors()
   for (let i = 0; i < 10; i++) t.equal((await muster(['reload'], { agent })).code, 0)
   t.equal(lines(), 1)
-  await until('no descriptor is left behind', () => descriptors() <= before)
+  // The agent opens some files only at their first use. A leak would leave one descriptor for each reload.
+  await until('no descriptor is left behind', () => descriptors() < before + 5)
   writeConf(path.join(agent.conf, 'web.json'), { service: { name: 'web', port: 80 } })
   await until('the handler has run for the change', () => lines() === 2)
   writeConf(path.join(agent.conf, 'other.json'), { service: { name: 'other', port: 80 } })
