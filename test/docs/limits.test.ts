@@ -233,6 +233,8 @@ const sources: Readonly<Record<string, string>> = {
   'Prepared queries in flight from a client agent': 'cluster/client/remote-queries maxInFlight',
   'Total size of the data that is cached for DNS, for each datacenter': 'cluster/client/views/views maxReduced.bytes',
   'Total size of the cached results of prepared queries': 'cluster/client/remote-queries maxCached.bytes',
+  'Services that an agent caches for the destinations of programs': 'http/routes/agent/destinations maxCached.entries',
+  'Total size of the services that are cached for destinations': 'http/routes/agent/destinations maxCached.bytes',
   'Tokens that a client agent caches': 'cluster/client/token-resolver maxCached.entries',
   'Total size of the cached tokens and their rules': 'cluster/client/token-resolver maxCached.bytes',
   'Results that a server updates for one client agent': 'cluster/client/views/view-messages maxViews',

@@ -18,8 +18,10 @@ import type { ApiRequest, RouteHandler } from '../../route.js'
 /** The last response for each service. Every process that watches a service gets the same one every few seconds. */
 type Decoded = SizedCache<{ readonly body: string; readonly instances: Promise<readonly InstanceData[]> }>
 
+const maxCached = { entries: 256, bytes: 32 * 1024 * 1024 }
+
 export function destinationsHandler(deps: RouteDeps): RouteHandler {
-  const decoded: Decoded = new SizedCache({ entries: 256, bytes: 32 * 2 ** 20 })
+  const decoded: Decoded = new SizedCache(maxCached)
   return async request => {
     const name = required(request.rest, 'Missing name')
     if (deps.destinationsOf === undefined)
