@@ -25,7 +25,11 @@ export const run = (size = 3000): Promise<void> =>
       // The first rounds warm the code up.
       for (let round = -3; round < rounds; round++) {
         const times: number[] = []
-        for (const send of Object.values(ways)) times.push(await cpuMicrosOf(send, size))
+        for (const send of Object.values(ways)) {
+          // Otherwise each way would pay for the garbage of the previous one.
+          await cpuMicrosOf(send, size / 3)
+          times.push(await cpuMicrosOf(send, size))
+        }
         if (round >= 0) micros.push(times)
       }
       await registration.deregister()

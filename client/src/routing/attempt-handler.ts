@@ -36,10 +36,18 @@ export class AttemptHandler implements Dispatcher.DispatchHandler {
     this.#handler.onRequestUpgrade?.(controller, passedOn, ...rest)
   }
 
-  onResponseStart(...[controller, status, ...rest]: Parameters<Handler['onResponseStart']>): void {
+  onResponseStart(...[controller, status, headers, text = '']: Parameters<Handler['onResponseStart']>): void {
     // An interim response, such as 100, may still be followed by a failure.
     const passedOn = status < 200 ? status : this.#onResponse(status)
-    this.#handler.onResponseStart?.(controller, passedOn, ...rest)
+    const { rawHeaders } = controller
+    const resume = (): void => {
+      controller.resume()
+    }
+    // undici would rebuild the raw headers for an older handler, and the `fetch` of Node.js 20 would then join cookies.
+    if (this.#handler.onHeaders === undefined || !Array.isArray(rawHeaders))
+      this.#handler.onResponseStart?.(controller, passedOn, headers, text)
+    else if ((this.#handler.onHeaders(passedOn, rawHeaders as Buffer[], resume, text) as unknown) === false)
+      controller.pause()
   }
 
   onResponseData(...args: Parameters<Handler['onResponseData']>): void {

@@ -12,15 +12,17 @@ export const isFormData = (body: unknown): body is FormData =>
 export function adapted(options: Options, host: string, newForm: () => FormData): Options {
   const { headers: given, body } = options
   const pairs = Symbol.iterator in Object(given) ? [...(given as Iterable<unknown>)] : Object.entries(given ?? {})
-  const headers = (Array.isArray(given) ? [...given] : pairs.flat()) as string[]
+  const headers = ([] as unknown[]).concat(...(Array.isArray(given) ? [given] : pairs)) as string[]
   const valueAt = (name: string): number =>
     headers.findIndex((one, at) => at % 2 === 0 && one.toLowerCase() === name) + 1
   // The `fetch` of Node.js 20 to 24 appends its own length to that of the caller.
   const lengthAt = valueAt('content-length')
   if (lengthAt > 0 && typeof headers[lengthAt] === 'string') headers[lengthAt] = headers[lengthAt].replace(/.*, /, '')
   if (valueAt('host') === 0) headers.unshift('host', host)
-  if (!isFormData(body)) return { ...options, headers }
+  // A spread with further keys would be several times slower.
+  const copy = Object.assign({}, options, { headers })
+  if (!isFormData(body)) return copy
   const form = newForm()
   for (const [name, value] of body) form.append(name, value)
-  return { ...options, headers, body: form }
+  return { ...copy, body: form }
 }

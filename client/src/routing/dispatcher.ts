@@ -54,13 +54,21 @@ export const serviceDispatcher = (
       const url = new URL(given.origin ?? '')
       const route = given.route ?? routeOf(url, given)
       const options = adapted(given, url.host, () => new undici.FormData())
-      if (route.failover === undefined) return toOtherHost(options, handler)
+      if (route.failover === undefined) return toOtherHost(options, unobserved(handler))
       send({ url, route, options, handler, pools }, route.failover).catch((error: unknown) => {
         route.onError?.(error)
         fail(handler, error)
       })
       return true
     })
+  })
+
+const unobserved = (handler: Dispatcher.DispatchHandler): AttemptHandler =>
+  new AttemptHandler(handler, {
+    onResponse: status => status,
+    onFailure: ({ error }) => {
+      fail(handler, error)
+    },
   })
 
 interface Exchange {

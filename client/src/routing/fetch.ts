@@ -50,21 +50,23 @@ export async function fetchService(
     const isRedirect = requests++ > 0
     // A redirect to another host leaves the service.
     const again = () => (new URL(hop.origin ?? '').host === url.host ? failoverFor(hop.method) : undefined)
-    const route = { signal: signal ?? undefined, servername, isUpload, onError, mapStatus: hidden?.mapStatus }
-    const routed: RoutedOptions = {
-      ...hop,
-      idempotent: mayRepeat,
-      route: { ...route, failover: isRedirect ? again() : failover },
+    const own = isRedirect ? again() : failover
+    const route = {
+      failover: own,
+      signal: signal ?? undefined,
+      servername,
+      isUpload,
+      onError,
+      mapStatus: hidden?.mapStatus,
     }
+    const routed: RoutedOptions = { route, idempotent: mayRepeat, ...hop }
     return dispatcher.dispatch(routed, handler)
   }
-  const init = {
-    duplex: 'half',
-    ...ownValues(options),
+  const init = Object.assign({ duplex: 'half' }, ownValues(options), {
     body,
     redirect: hidden ? 'error' : redirect,
     dispatcher: { dispatch },
-  }
+  })
   for (let isRepeat = false; ; isRepeat = true, requests = 0, failure = undefined) {
     try {
       const response = await fetch(input, init as RequestInit)

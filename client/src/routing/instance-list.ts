@@ -52,7 +52,9 @@ export class InstanceList {
   }
 
   responded(instance: Destination, now: number): void {
-    Object.assign(this.#evidenceOf(instance), { respondedAt: now, avoidedUntil: 0 })
+    const evidence = this.#evidenceOf(instance)
+    evidence.respondedAt = now
+    evidence.avoidedUntil = 0
   }
 
   /** The instance has not accepted a connection. */

@@ -21,7 +21,6 @@ export function lazyDispatcher(load: () => Promise<Dispatcher>): ServiceDispatch
     dispatch(options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
       // A stream may fail before undici listens to it.
       if (options.body instanceof EventEmitter) options.body.on('error', () => undefined)
-      separateRepeatedHeaders(handler)
       if (loaded !== undefined) return loaded.dispatch(options, handler)
       real()
         .then(dispatcher => dispatcher.dispatch(options, handler))
@@ -38,16 +37,6 @@ export function lazyDispatcher(load: () => Promise<Dispatcher>): ServiceDispatch
     close,
     destroy: close,
   }) as unknown as ServiceDispatcher
-}
-
-/** After `compose`, undici passes the values of a header as one list. The `fetch` of Node.js 20 would join cookies. */
-function separateRepeatedHeaders(handler: Dispatcher.DispatchHandler): void {
-  const onHeaders = handler.onHeaders?.bind(handler)
-  if (onHeaders === undefined) return
-  const separated = (raw: readonly (Buffer | Buffer[])[]): Buffer[] =>
-    raw.flatMap((value, at) => (at % 2 === 0 ? [] : [value].flat().flatMap(one => [raw[at - 1] as Buffer, one])))
-  handler.onHeaders = (status, raw, ...rest) =>
-    onHeaders(status, raw.some(Array.isArray) ? separated(raw) : raw, ...rest)
 }
 
 /** Ends a request that no connection has started. Like undici, it then has no controller to pass. */

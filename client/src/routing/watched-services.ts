@@ -24,6 +24,8 @@ export class WatchedServices {
   readonly #slots: WatchSlots
   /** The least recently used service comes first. */
   readonly #services = new Map<string, WatchedService>()
+  /** The last entry, which needs no move. */
+  #latest: WatchedService | undefined
 
   constructor(limits = defaultLimits) {
     this.#limits = limits
@@ -31,13 +33,14 @@ export class WatchedServices {
   }
 
   use(agent: Agent, name: string, warn: Warn): WatchedService {
+    if (this.#latest?.agent === agent && this.#latest.name === name) return this.#latest
     const key = `${name} ${agent.identity}`
     const service = this.#services.get(key) ?? new WatchedService(agent, name, this.#limits, this.#slots, warn)
     this.#services.delete(key)
     this.#services.set(key, service)
     const [oldest] = this.#services.keys()
     if (oldest !== undefined && this.#services.size > this.#limits.maxServices) this.#remove(oldest)
-    return service
+    return (this.#latest = service)
   }
 
   /** Removes the services of an agent that will not return. */
@@ -46,6 +49,7 @@ export class WatchedServices {
   }
 
   #remove(key: string): void {
+    this.#latest = undefined
     this.#services.get(key)?.close()
     this.#services.delete(key)
   }
