@@ -13,6 +13,7 @@ import type { WatchedService } from './watched-service.js'
 
 /** What is known about a request beyond undici's options. `client.fetch` knows more than the dispatcher. */
 export interface Route {
+  readonly url?: URL
   /** Undefined if the host is no service. */
   readonly failover: Failover | undefined
   readonly signal: AbortSignal | undefined
@@ -51,7 +52,7 @@ export const serviceDispatcher = (
     })
     // Other hosts get neither the client certificate nor the trust in the private CA.
     return new undici.Agent().compose(toOtherHost => (given: RoutedOptions, handler) => {
-      const url = new URL(given.origin ?? '')
+      const url = given.route?.url ?? new URL(given.origin ?? '')
       const route = given.route ?? routeOf(url, given)
       const options = adapted(given, url.host, () => new undici.FormData())
       if (route.failover === undefined) return toOtherHost(options, unobserved(handler))
@@ -74,6 +75,7 @@ const unobserved = (handler: Dispatcher.DispatchHandler): AttemptHandler =>
 interface Exchange {
   readonly url: URL
   readonly route: Route
+  /** A copy, which gets the origin of each attempt. */
   readonly options: Dispatcher.DispatchOptions
   readonly handler: Dispatcher.DispatchHandler
   readonly pools: InstancePools
@@ -108,8 +110,8 @@ async function send({ url, route, options, handler, pools }: Exchange, failover:
     const stopListening = onAbort(signal, () => {
       if (events.sentAt === undefined) list.silent(instance, startedAt, performance.now())
     })
-    const origin = `${url.protocol}//${endpointOf(instance)}`
-    pools(attempt, url.protocol === 'https:' ? servername : undefined).dispatch({ ...options, origin }, events)
+    options.origin = `${url.protocol}//${endpointOf(instance)}`
+    pools(attempt, url.protocol === 'https:' ? servername : undefined).dispatch(options, events)
     const failure = await settled
     stopListening()
     if (failure === undefined) return

@@ -48,11 +48,12 @@ export async function fetchService(
   }
   const dispatch: Dispatcher['dispatch'] = (hop, handler) => {
     const isRedirect = requests++ > 0
+    const to = isRedirect ? new URL(hop.origin ?? '') : url
     // A redirect to another host leaves the service.
-    const again = () => (new URL(hop.origin ?? '').host === url.host ? failoverFor(hop.method) : undefined)
-    const own = isRedirect ? again() : failover
+    const again = isRedirect && to.host === url.host ? failoverFor(hop.method) : undefined
     const route = {
-      failover: own,
+      url: to,
+      failover: isRedirect ? again : failover,
       signal: signal ?? undefined,
       servername,
       isUpload,
@@ -62,8 +63,7 @@ export async function fetchService(
     const routed: RoutedOptions = { route, idempotent: mayRepeat, ...hop }
     return dispatcher.dispatch(routed, handler)
   }
-  const init = Object.assign({ duplex: 'half' }, ownValues(options), {
-    body,
+  const init = Object.assign({}, ownValues(options), body !== undefined && { body, duplex: 'half' }, {
     redirect: hidden ? 'error' : redirect,
     dispatcher: { dispatch },
   })
