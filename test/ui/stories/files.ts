@@ -32,10 +32,11 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
 
   await web.close()
   await page.goBack()
-  await page.getByRole('link', { name: /web3 has 0 of 1 healthy instances on n1.*connection refused/ }).click()
+  // A check that is running as the server closes fails with another error than the later ones.
+  await page.getByRole('link', { name: /web3 has 0 of 1 healthy instances on n1.*127\.0\.0\.1/ }).click()
   await page.getByText('Nothing: no instance passes its checks').first().waitFor()
   await page.getByText('Recent changes').first().click()
-  t.match(await page.locator('.history li').allTextContents(), [/critical.*refused/, /passing/, /critical/])
+  t.match(await page.locator('.history li').allTextContents(), [/critical.*127\.0\.0\.1/, /passing/, /critical/])
   await web.open()
   await page.locator('.answer').getByText('127.0.0.1').first().waitFor()
   t.strictSame(errors, [])
