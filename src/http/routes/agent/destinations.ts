@@ -1,10 +1,10 @@
 // Reads the instances of a name through this agent's own API, so that ACLs, datacenters and caches apply as usual.
 import type { InternalResponse } from '../../../cluster/rpc/index.js'
-import { mapping, runInSlices } from '../../../lib/async/in-slices.js'
 import { text } from '../../../lib/data/field-values.js'
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { SizedCache } from '../../../lib/data/sized-cache.js'
 import { MusterError } from '../../../lib/errors.js'
+import { mapArrayItems } from '../../../lib/json/array-items.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import type { InstanceReads, InstanceData } from '../../../model/catalog/destinations.js'
 import { nodeFields } from '../../../model/catalog/node-fields.js'
@@ -51,7 +51,7 @@ class OwnReads implements InstanceReads {
     const { body } = response
     const key = `${dc} ${service}`
     const last = this.#decoded.get(key)
-    const instances = last?.body === body ? last.instances : instancesIn(parsed(response))
+    const instances = last?.body === body ? last.instances : instancesIn(bodyOf(response))
     this.#decoded.set(key, { body, instances }, body.length)
     return this.#withHeaders(await instances, response)
   }
@@ -59,11 +59,11 @@ class OwnReads implements InstanceReads {
   async ofQuery(query: string, critical: string): ReturnType<InstanceReads['ofQuery']> {
     const response = await this.#read(`query/${encodeURIComponent(query)}/execute`, { critical })
     if (response.status === 404) return undefined
-    const { Nodes, Critical, Datacenter, Ordered } = fieldsOf(parsed(response))
+    const { Nodes, Critical, Datacenter, Ordered } = fieldsOf(JSON.parse(bodyOf(response)))
     // A prepared query cannot be watched.
-    const instances = this.#withHeaders(await instancesIn(Nodes), { ...response, index: '' })
+    const instances = this.#withHeaders(objectsOf(Nodes).map(toInstance), { ...response, index: '' })
     const datacenter = text(Datacenter)
-    return { instances, critical: await instancesIn(Critical), datacenter, isOrdered: Ordered === true }
+    return { instances, critical: objectsOf(Critical).map(toInstance), datacenter, isOrdered: Ordered === true }
   }
 
   async #read(path: string, parameters: Readonly<Record<string, string>>): Promise<InternalResponse> {
@@ -103,13 +103,13 @@ class OwnReads implements InstanceReads {
 }
 
 /** @throws MusterError with the status and the text of a failed read */
-function parsed({ status, body, hint }: InternalResponse): unknown {
-  if (status === 200) return JSON.parse(body)
+function bodyOf({ status, body, hint }: InternalResponse): string {
+  if (status === 200) return body
   throw new MusterError('HTTP_READ_FAILED', body, { status, ...(hint !== undefined && { hint }) })
 }
 
-const instancesIn = async (entries: unknown): Promise<readonly InstanceData[]> =>
-  runInSlices(mapping(objectsOf(entries), toInstance))
+const instancesIn = (list: string): Promise<readonly InstanceData[]> =>
+  mapArrayItems(Buffer.from(list), entry => toInstance(fieldsOf(JSON.parse(entry.toString()))))
 
 const toInstance = ({ Node, Service, Checks }: Readonly<Record<string, unknown>>): InstanceData => ({
   node: nodeFields.fromApi(fieldsOf(Node)),
