@@ -90,8 +90,9 @@ export function compareHost(
 /** Only the machine knows what an address template yields. */
 function dnsOf({ load: { settings } }: ConfigVersion): DnsSettings {
   if (settings === undefined) return {}
-  const { 'addresses.dns': _, ...others } = dnsSettingsOf(settings)
-  return settings.writtenAddresses.dns.text.includes('{{') ? others : dnsSettingsOf(settings)
+  const all = dnsSettingsOf(settings)
+  const { 'addresses.dns': _, ...others } = all
+  return settings.writtenAddresses.dns.text.includes('{{') ? others : all
 }
 
 function dataPathsOf(version: ConfigVersion): readonly string[] {
