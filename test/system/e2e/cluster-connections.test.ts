@@ -5,7 +5,11 @@ import { startAgent } from '../../support/agent-process.js'
 import { until } from '../../support/until.js'
 
 void t.test('limits.rpc_max_conns_per_client is the number of connections that one address gets', async t => {
-  const agent = await startAgent(t, { conf: { 'agent.json': { limits: { rpc_max_conns_per_client: 3 } } } })
+  const agent = await startAgent(t, {
+    conf: { 'agent.json': { limits: { rpc_max_conns_per_client: 3 } } },
+    // Another test's agent may hold the default port.
+    flags: ['-serf-lan-port=0', '-serf-wan-port=0'],
+  })
   const { Member } = (await (await agent.api('/v1/agent/self')).json()) as { Member: { Addr: string; Port: number } }
   const statuses: string[] = []
   for (let i = 0; i < 4; i++) {
