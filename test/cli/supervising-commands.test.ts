@@ -38,12 +38,6 @@ async function startJob(t: Test, name: string, output: Output, { script = '', en
   const job = `${script} echo $$ > ${name}; exec sleep 100`
   const command = start(t, output, ['lock', '-verbose', name, job], env)
   const pid = await until('the job runs', () => Number(read(name)))
-  // The command installs its handlers just after it has started the job.
-  await until('it handles SIGALRM', () => {
-    const [, mask = '0'] =
-      /^SigCgt:.*(\w{4})$/m.exec(fs.readFileSync(`/proc/${command.child.pid}/status`, 'utf8')) ?? []
-    return (Number.parseInt(mask, 16) & (1 << 13)) !== 0
-  })
   const [{ Session }] = (await (await agent.api(`/v1/kv/${name}/.lock`)).json()) as [{ Session: string }]
   const ended = () => until('the job has ended', () => hasExited(pid), 60_000)
   return { ...command, pid, ended, loseLock: () => agent.api(`/v1/session/destroy/${Session}`, { method: 'PUT' }) }

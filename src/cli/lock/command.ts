@@ -200,15 +200,16 @@ async function runHolding(
   const ended = [finished.signal, session.lost, ...(deadline === undefined ? [] : [deadline.expired])]
   const lost = untilLost(lock, retries, AbortSignal.any(ended))
   logVerbose('Starting handler')
-  const child = startChild(argv, {
+  const options = {
     shell: isOn(flags, 'shell'),
     grace: killGraceMs,
     endsGroup: true,
     endsWithParent: true,
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
-  })
-  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const), guardChild(child, io)])
+  }
+  const { child, fatalSignal } = guardChild(() => startChild(argv, options), io)
+  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const), fatalSignal])
   deadline?.close()
   if (first === 'lost') {
     if (deadline?.expired.aborted === true) io.err(`${unconfirmed}\n`)

@@ -9,10 +9,13 @@ const fatalSignals = (['SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT', 'SIGIO', 'S
 )
 
 /**
- * Keeps a child from outliving this process, and so its lock. After a crash there is no time for the grace period, so
- * the child is killed. Resolves with the first fatal signal, after which the caller must stop the child.
+ * Starts a child, and keeps it from outliving this process, and so its lock. After a crash there is no time for the
+ * grace period, so the child is killed. Once `fatalSignal` has resolved, the caller must stop the child.
  */
-export function guardChild(child: Child, io: Pick<Io, 'err'>): Promise<NodeJS.Signals> {
+export function guardChild(
+  start: () => Child,
+  io: Pick<Io, 'err'>,
+): { child: Child; fatalSignal: Promise<NodeJS.Signals> } {
   const received = deferred<NodeJS.Signals>()
   const kill = (): void => {
     child.signal('SIGKILL')
@@ -20,13 +23,14 @@ export function guardChild(child: Child, io: Pick<Io, 'err'>): Promise<NodeJS.Si
   const ignoreSuspension = (): void => {
     io.err('muster lock cannot be suspended, because its program would run on without the lock\n')
   }
-  process.on('exit', kill)
   process.on('SIGTSTP', ignoreSuspension)
   for (const signal of fatalSignals) process.on(signal, received.resolve)
+  const child = start()
+  process.on('exit', kill)
   void child.exited.then(() => {
     process.off('exit', kill)
     process.off('SIGTSTP', ignoreSuspension)
     for (const signal of fatalSignals) process.off(signal, received.resolve)
   })
-  return received.promise
+  return { child, fatalSignal: received.promise }
 }

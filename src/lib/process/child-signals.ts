@@ -30,18 +30,24 @@ interface SignalOptions {
 export class ChildSignals {
   /** Stands in for the signal that Windows does not report: it gives a terminated process an exit code. */
   endedBy: NodeJS.Signals | undefined
-  readonly #child: ChildProcess
+  readonly child: ChildProcess
   readonly #options: SignalOptions
   #timer: NodeJS.Timeout | undefined
   #wasTerminated = false
   #wasKilled = false
   #wasInterrupted = false
 
-  constructor(child: ChildProcess, options: SignalOptions) {
-    this.#child = child
+  /** Listens before it calls `start`, so that no signal ends this process while the child runs. */
+  constructor(start: () => ChildProcess, options: SignalOptions) {
     this.#options = options
     for (const signal of consoleEvents) process.prependListener(signal, this.#onConsoleEvent)
     if (options.forwards) for (const signal of forwardedSignals) process.on(signal, this.#forward)
+    try {
+      this.child = start()
+    } catch (error) {
+      this.close()
+      throw error
+    }
   }
 
   get wasTerminated(): boolean {
@@ -82,7 +88,7 @@ export class ChildSignals {
 
   #deliver(signal: NodeJS.Signals | 0, reachesTree: boolean): boolean {
     if (signal !== 0 && !supports('signal')) this.endedBy ??= signal
-    return platform.processes.signal(this.#child, signal, reachesTree)
+    return platform.processes.signal(this.child, signal, reachesTree)
   }
 
   readonly #forward = (signal: NodeJS.Signals): void => {

@@ -1,5 +1,5 @@
 import type { ChildStream } from './pipes.js'
-import { spawn } from './spawn.js'
+import { spawn, type ChildProcess } from './spawn.js'
 import { platform } from '../platform/index.js'
 import { ChildSignals } from './child-signals.js'
 import { startWatchdog } from './child-watchdog.js'
@@ -62,16 +62,18 @@ export function startChild(argv: readonly string[], options: ChildOptions): Chil
   const [program = '', ...rest] = shell ? platform.processes.shell(argv.join(' '), env.SHELL) : argv
   const grouped = !(inheritInput && process.stdin.isTTY)
   const watchdog = options.endsWithParent === true ? startWatchdog() : undefined
-  const child = spawn(program, rest, {
-    detached: grouped,
-    env: { ...env },
-    stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), output ?? 'inherit', output ?? 'inherit'],
-    ...(cwd !== undefined && { cwd }),
-  })
+  const start = (): ChildProcess =>
+    spawn(program, rest, {
+      detached: grouped,
+      env: { ...env },
+      stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), output ?? 'inherit', output ?? 'inherit'],
+      ...(cwd !== undefined && { cwd }),
+    })
+  const reachesGroup = grouped && supervision !== 'process'
+  const signals = new ChildSignals(start, { grouped, reachesGroup, forwards: supervision === undefined, grace })
+  const { child } = signals
   if (child.pid !== undefined) watchdog?.watch(grouped ? -child.pid : child.pid)
   input?.attach(child)
-  const reachesGroup = grouped && supervision !== 'process'
-  const signals = new ChildSignals(child, { grouped, reachesGroup, forwards: supervision === undefined, grace })
   const exited = new Promise<ChildExit>(resolve => {
     child.once('error', error => {
       if (child.pid === undefined) resolve({ type: 'no-start', error })
