@@ -1,7 +1,15 @@
 import t from 'tap'
 import { InstanceList } from '../../client/src/routing/instance-list.js'
 
-const instance = (port: number) => ({ id: '', node: '', address: '::1', port, priority: port, weight: 1 })
+const instance = (port: number) => ({
+  id: '',
+  node: '',
+  address: '::1',
+  port,
+  endpoint: `[::1]:${port}`,
+  priority: port,
+  weight: 1,
+})
 const first = instance(1)
 const second = instance(2)
 

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { Dispatcher } from 'undici'
 
 export interface AttemptFailure {
@@ -11,7 +12,8 @@ interface AttemptEvents {
   readonly onFailure: (failure: AttemptFailure) => void
 }
 
-type Handler = Required<Dispatcher.DispatchHandler>
+type Controller = Dispatcher.DispatchController
+type Headers = Parameters<Required<Dispatcher.DispatchHandler>['onResponseEnd']>[1]
 
 /** Passes the events of one attempt on to the caller's handler, except for a failure before the response. */
 export class AttemptHandler implements Dispatcher.DispatchHandler {
@@ -26,17 +28,17 @@ export class AttemptHandler implements Dispatcher.DispatchHandler {
     this.#events = events
   }
 
-  onRequestStart(...args: Parameters<Handler['onRequestStart']>): void {
+  onRequestStart(controller: Controller, context: unknown): void {
     this.sentAt = performance.now()
-    this.#handler.onRequestStart?.(...args)
+    this.#handler.onRequestStart?.(controller, context)
   }
 
-  onRequestUpgrade(...[controller, status, ...rest]: Parameters<Handler['onRequestUpgrade']>): void {
+  onRequestUpgrade(controller: Controller, status: number, headers: Headers, socket: Duplex): void {
     const passedOn = this.#onResponse(status)
-    this.#handler.onRequestUpgrade?.(controller, passedOn, ...rest)
+    this.#handler.onRequestUpgrade?.(controller, passedOn, headers, socket)
   }
 
-  onResponseStart(...[controller, status, headers, text = '']: Parameters<Handler['onResponseStart']>): void {
+  onResponseStart(controller: Controller, status: number, headers: Headers, text = ''): void {
     // An interim response, such as 100, may still be followed by a failure.
     const passedOn = status < 200 ? status : this.#onResponse(status)
     const { rawHeaders } = controller
@@ -50,15 +52,15 @@ export class AttemptHandler implements Dispatcher.DispatchHandler {
       controller.pause()
   }
 
-  onResponseData(...args: Parameters<Handler['onResponseData']>): void {
-    this.#handler.onResponseData?.(...args)
+  onResponseData(controller: Controller, chunk: Buffer): void {
+    this.#handler.onResponseData?.(controller, chunk)
   }
 
-  onResponseEnd(...args: Parameters<Handler['onResponseEnd']>): void {
-    this.#handler.onResponseEnd?.(...args)
+  onResponseEnd(controller: Controller, trailers: Headers): void {
+    this.#handler.onResponseEnd?.(controller, trailers)
   }
 
-  onResponseError(controller: Dispatcher.DispatchController | undefined, error: Error): void {
+  onResponseError(controller: Controller | undefined, error: Error): void {
     if (this.#hasResponse && controller) this.#handler.onResponseError?.(controller, error)
     else this.#events.onFailure({ error, isAborted: controller?.aborted === true })
   }

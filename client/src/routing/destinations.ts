@@ -8,6 +8,8 @@ export interface Destination {
   readonly node: string
   readonly address: string
   readonly port: number
+  /** The address and the port, as in a URL. */
+  readonly endpoint: string
   readonly weight: number
   /** The lowest gets the traffic, and the others are for failover. */
   readonly priority?: number
@@ -58,11 +60,11 @@ export class DestinationSource {
     if (kind?.toLowerCase() === 'query') {
       const path = `query/${pathPart(tag === undefined ? subject : `${tag}.${subject}`)}/execute`
       const reply = await this.#agent.request<{ Nodes: HealthEntry[] | null }>(path, { ...options, query })
-      return { ...reply, index: 0, body: usable(reply.body?.Nodes ?? []) }
+      return { ...reply, index: 0, body: destinationsOf(reply.body?.Nodes ?? []) }
     }
     const path = `health/service/${pathPart(subject)}`
     const reply = await this.#agent.request<HealthEntry[]>(path, { ...options, query: { ...query, tag } })
-    return { ...reply, body: usable(reply.body ?? []) }
+    return { ...reply, body: destinationsOf(reply.body ?? []) }
   }
 }
 
@@ -73,9 +75,13 @@ const toDestination = ({ ID, Node, Address, Port, Weight, Rank }: DestinationEnt
   node: Node,
   address: Address,
   port: Port,
+  endpoint: endpointOf(Address, Port),
   weight: Weight,
   priority: Rank,
 })
 
-export const endpointOf = ({ address, port }: Pick<Destination, 'address' | 'port'>): string =>
+const destinationsOf = (entries: readonly HealthEntry[]): Destination[] =>
+  usable(entries).map(one => ({ ...one, endpoint: endpointOf(one.address, one.port) }))
+
+const endpointOf = (address: string, port: number): string =>
   `${address.includes(':') ? `[${address}]` : address}:${port}`

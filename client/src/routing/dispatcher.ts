@@ -4,7 +4,6 @@ import type { SecureContext } from 'node:tls'
 import type { Dispatcher } from 'undici'
 import { onAbort } from '../on-abort.js'
 import { AttemptHandler, type AttemptFailure } from './attempt-handler.js'
-import { endpointOf } from './destinations.js'
 import { adapted, isStream } from './dispatch-options.js'
 import { Failover } from './failover.js'
 import { instancePools, type InstancePools } from './instance-pools.js'
@@ -84,7 +83,9 @@ interface Exchange {
 /** Resolves once a response has begun. The handler gets all further events directly. */
 async function send({ url, route, options, handler, pools }: Exchange, failover: Failover): Promise<void> {
   const { body, method, idempotent = isIdempotent(method) } = options
-  const { signal, isUpload, servername = url.hostname.replace(/\.$/, '') } = route
+  const { signal, isUpload } = route
+  const { protocol } = url
+  const servername = protocol === 'https:' ? (route.servername ?? url.hostname.replace(/\.$/, '')) : undefined
   const { list } = failover.service
   const bodyError = (): Error | null => (body instanceof Readable ? body.errored : null)
   for (;;) {
@@ -110,8 +111,8 @@ async function send({ url, route, options, handler, pools }: Exchange, failover:
     const stopListening = onAbort(signal, () => {
       if (events.sentAt === undefined) list.silent(instance, startedAt, performance.now())
     })
-    options.origin = `${url.protocol}//${endpointOf(instance)}`
-    pools(attempt, url.protocol === 'https:' ? servername : undefined).dispatch(options, events)
+    options.origin = `${protocol}//${instance.endpoint}`
+    pools(attempt, servername).dispatch(options, events)
     const failure = await settled
     stopListening()
     if (failure === undefined) return

@@ -1,5 +1,5 @@
 import { reasonOf } from '../agent-error.js'
-import { endpointOf, type Destination } from './destinations.js'
+import type { Destination } from './destinations.js'
 import { ServiceError } from './service-error.js'
 import type { WatchedService } from './watched-service.js'
 
@@ -51,12 +51,11 @@ export class Failover {
     if (this.#tried.size === 0) await service.ready()
     const now = performance.now()
     const healthy = this.#rechecked ?? service.list.healthy(now)
-    const isNew = (one: Destination): boolean => this.#tried.size === 0 || !this.#tried.has(endpointOf(one))
-    const untried = healthy.filter(one => one.port !== 0 && isNew(one))
+    const untried = healthy.filter(one => one.port !== 0 && !this.#tried.has(one.endpoint))
     const instance = service.list.pick(untried, now) ?? this.#secondTry
     if (instance !== undefined) {
       if (untried.length === 0) this.#secondTry = undefined
-      this.#tried.add(endpointOf(instance))
+      this.#tried.add(instance.endpoint)
       const connectMs = untried.length > 1 ? quickConnectMs : lastConnectMs
       return { instance, connectMs, isFresh: this.#deliveries.length > 0 }
     }
@@ -93,7 +92,7 @@ export class Failover {
       this.#deliveries.length > 0
         ? (['MAYBE_SENT', 'got no response, and may have had an effect'] as const)
         : (['NOT_SENT', `failed on every instance (${this.#tried.size} tried)`] as const)
-    const message = `${this.#subject} to ${name} ${what}: ${id} at ${endpointOf(instance)}: ${reasonOf(cause)}`
+    const message = `${this.#subject} to ${name} ${what}: ${id} at ${instance.endpoint}: ${reasonOf(cause)}`
     return new ServiceError(message, { cause, code, instance: { id, node, address, port } })
   }
 }

@@ -1,5 +1,5 @@
 import { pick } from '../pick.js'
-import { endpointOf, type Destination } from './destinations.js'
+import type { Destination } from './destinations.js'
 
 /** The usual interval of a check: the time in which it notices a failure, or runs for the first time. */
 const checkIntervalMs = 10_000
@@ -28,7 +28,7 @@ export class InstanceList {
     this.#listed = instances
     if (instances.length === 0) return
     this.#retained = undefined
-    const listed = new Set(instances.map(endpointOf))
+    const listed = new Set(instances.map(one => one.endpoint))
     for (const endpoint of this.#evidence.keys()) if (!listed.has(endpoint)) this.#evidence.delete(endpoint)
   }
 
@@ -45,7 +45,7 @@ export class InstanceList {
   /** If all candidates are avoided, all are trusted again, or else the first to respond would get all traffic. */
   pick(candidates: readonly Destination[], now: number): Destination | undefined {
     if (now >= this.#anyAvoidedUntil) return pick(candidates)
-    const trusted = candidates.filter(one => (this.#evidence.get(endpointOf(one))?.avoidedUntil ?? 0) <= now)
+    const trusted = candidates.filter(one => (this.#evidence.get(one.endpoint)?.avoidedUntil ?? 0) <= now)
     if (trusted.length > 0) return pick(trusted)
     for (const instance of candidates) this.#evidenceOf(instance).avoidedUntil = 0
     return pick(candidates)
@@ -75,10 +75,9 @@ export class InstanceList {
     evidence.brokenAt = now
   }
 
-  #evidenceOf(instance: Destination): Evidence {
-    const endpoint = endpointOf(instance)
-    const evidence = this.#evidence.get(endpoint) ?? { respondedAt: 0, brokenAt: 0, avoidedUntil: 0 }
-    this.#evidence.set(endpoint, evidence)
+  #evidenceOf({ endpoint }: Destination): Evidence {
+    let evidence = this.#evidence.get(endpoint)
+    if (!evidence) this.#evidence.set(endpoint, (evidence = { respondedAt: 0, brokenAt: 0, avoidedUntil: 0 }))
     return evidence
   }
 }
