@@ -1,7 +1,7 @@
 // Ranks the instances of a name as a DNS answer would, for a program that can also use the others for failover.
 import type { Destination, InstanceReads, InstanceData } from '../model/catalog/destinations.js'
 import { parseName } from './names.js'
-import type { Profile } from './profile.js'
+import { isLocalDatacenter, type Profile } from './profile.js'
 import { isHealthy, priorityOf, weightOf } from './records/health.js'
 import { portNamed } from './records/instance-addresses.js'
 import { matchesName, portOf, selectInstances } from './records/selection.js'
@@ -30,7 +30,7 @@ export async function destinationsOf(
     serveCritical: profile.serveCritical(service),
     countsAsHealthy,
     recordOf: () => 'record',
-    mayPrefer: isLocal(profile, datacenter) && !isOrdered,
+    mayPrefer: isLocalDatacenter(profile, datacenter) && !isOrdered,
   })
   // Instances of one priority differ by their position if the nearest comes first, and otherwise by their group.
   const steps = isOrdered ? served.instances.length : 2
@@ -49,14 +49,14 @@ export async function destinationsOf(
 async function find(profile: Profile, host: string, reads: InstanceReads): Promise<Found | undefined> {
   const parsed = parseName(host.replace(/\.$/, '').split('.'), recordType.A, profile)
   if (parsed.kind === 'query')
-    return isLocal(profile, parsed.datacenter) ? ofQuery(profile, parsed.query, reads) : undefined
+    return isLocalDatacenter(profile, parsed.datacenter) ? ofQuery(profile, parsed.query, reads) : undefined
   const name =
     parsed.kind === 'service'
       ? parsed
       : ({ kind: 'service', zone: '', service: host, tag: '', datacenter: '' } as const)
   const { service, datacenter } = name
   return {
-    instances: (await reads.ofService(service, isLocal(profile, datacenter) ? '' : datacenter)).filter(
+    instances: (await reads.ofService(service, isLocalDatacenter(profile, datacenter) ? '' : datacenter)).filter(
       matchesName(name),
     ),
     countsAsHealthy: one => isHealthy(one, profile.onlyPassing),
@@ -74,6 +74,3 @@ async function ofQuery({ criticalRequest }: Profile, query: string, reads: Insta
   const instances = [...result.instances, ...result.critical]
   return { ...result, instances, countsAsHealthy: one => !unhealthy.has(one), port: '' }
 }
-
-const isLocal = (profile: Profile, datacenter: string): boolean =>
-  ['', profile.datacenter.toLowerCase()].includes(datacenter.toLowerCase())

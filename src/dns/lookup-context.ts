@@ -1,6 +1,6 @@
 import type { CatalogReads, Instance, Node, QueryClient, ResolvedQuery, Topic, ViewKind } from '../catalog/index.js'
 import { isOutOfService, type ServeCritical } from '../model/catalog/serve-critical.js'
-import type { Profile } from './profile.js'
+import { isLocalDatacenter, type Profile } from './profile.js'
 import type { AnswerSet, CriticalInstances, DnsRecord } from './records/records.js'
 import { serialOf } from './records/serial.js'
 
@@ -169,9 +169,8 @@ export class DnsLookupContext {
     return !this.#usesFallback && this.profile.serveCritical(service)
   }
 
-  /** Whether a datacenter is the local one, which '' also denotes. */
   isLocal(datacenter: string): boolean {
-    return datacenter === '' || datacenter === this.profile.datacenter.toLowerCase()
+    return isLocalDatacenter(this.profile, datacenter)
   }
 
   isKnown(datacenter: string): boolean {
@@ -300,8 +299,7 @@ export class DnsLookupContext {
   /** Omits own instances that have failed since a result was cached. A check that was critical then is ignored. */
   #withoutOwnFailures(result: ResolvedQuery | undefined): ResolvedQuery | undefined {
     const { fallback } = this.#sources
-    if (result === undefined || fallback === undefined || !this.isLocal(result.datacenter?.toLowerCase() ?? ''))
-      return result
+    if (result === undefined || fallback === undefined || !this.isLocal(result.datacenter ?? '')) return result
     const critical = ({ checks }: Instance): readonly string[] =>
       checks.flatMap(({ id, status }) => (status === 'critical' ? id : []))
     const isStillHealthy = (cached: Instance): boolean =>

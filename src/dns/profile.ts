@@ -82,3 +82,7 @@ export function profileOf(settings: Settings): Profile {
 /** Converts milliseconds to a record TTL in whole seconds, rounding down. */
 export const wholeSeconds = (milliseconds: number): number =>
   Math.min(0x7fffffff, Math.max(0, Math.floor(milliseconds / 1000)))
+
+/** Whether a datacenter is the local one, which '' also denotes. */
+export const isLocalDatacenter = (profile: Profile, datacenter: string): boolean =>
+  datacenter === '' || datacenter.toLowerCase() === profile.datacenter.toLowerCase()
