@@ -4,6 +4,8 @@ import type http from 'node:http'
 import net from 'node:net'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { Client, type FetchOptions } from '../../client/src/index.js'
 import { watchedServices } from '../../client/src/routing/watched-services.js'
@@ -218,6 +220,34 @@ t.test('an upload fails if its stream fails, or differs from its Content-Length'
   })
   const tooShort = { method: 'PUT', body: stream('abc', 'd'), headers: { 'content-length': '9' } }
   await t.rejects(client.fetch('http://web/', tooShort), { cause: { code: 'UND_ERR_REQ_CONTENT_LENGTH_MISMATCH' } })
+})
+
+t.test('an upload is not held in memory', async t => {
+  setFlagsFromString('--expose-gc')
+  const gc = runInNewContext('gc') as () => void
+  const port = await serve(t, (request, response) => request.resume().on('end', () => response.end()))
+  const client = await clientOf(t, port)
+  const megabyte = 1024 * 1024
+  let held = Infinity
+  async function* upload() {
+    for (let sent = 0; sent < 200; sent++) yield Buffer.alloc(megabyte)
+    // The second collection waits until the buffers of the first are freed.
+    gc()
+    gc()
+    held = process.memoryUsage().arrayBuffers
+  }
+  await client.fetch('http://web/', { method: 'POST', body: Readable.from(upload()) })
+  t.ok(held < 100 * megabyte, `${held} bytes`)
+})
+
+t.test('a ServiceError reaches the caller if fetch reduces it to text, as under Jest', async t => {
+  const real = fetch
+  t.capture(globalThis, 'fetch', (...args: Parameters<typeof fetch>) =>
+    real(...args).catch((error: unknown) => {
+      throw new TypeError('fetch failed', { cause: new Error(String((error as Error).cause)) })
+    }),
+  )
+  await t.rejects((await clientOf(t, closedPort)).fetch('http://web/'), { name: 'ServiceError', code: 'NOT_SENT' })
 })
 
 t.test('an instance that does not complete the handshake is skipped', async t => {
