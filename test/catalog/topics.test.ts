@@ -1,10 +1,9 @@
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { deregister, register } from '../../src/catalog/index.js'
 import type { Catalog, Topic } from '../../src/catalog/index.js'
 import { Topics } from '../../src/catalog/topics.js'
 import { revision } from '../../src/store/index.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { openCatalog, uuid } from './samples.js'
@@ -155,14 +154,12 @@ void t.test('tombstones for blocking-query indexes are bounded, and dropping the
 })
 
 void t.test('the index tracked for an unknown service name is garbage collected once no query holds it', async t => {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
   const { catalog } = await openCatalog(t)
   const before = catalog.topicCount
   const retained = catalog.health.topics.instances('kept')
   for (let i = 0; i < 20_000; i++) catalog.health.topics.instances(`stranger-${i}`)
   await until('the unused topics are collected', () => {
-    collect()
+    collectGarbage()
     return catalog.topicCount <= before + 1
   })
   t.equal(catalog.health.topics.instances('kept'), retained)

@@ -4,12 +4,11 @@ import type http from 'node:http'
 import net from 'node:net'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { Client, type FetchOptions } from '../../client/src/index.js'
 import { watchedServices } from '../../client/src/routing/watched-services.js'
 import { deferred } from '../../src/lib/async/deferred.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
 import { destinationEntries } from './destination-entries.js'
@@ -223,8 +222,6 @@ t.test('an upload fails if its stream fails, or differs from its Content-Length'
 })
 
 t.test('an upload is not held in memory', async t => {
-  setFlagsFromString('--expose-gc')
-  const gc = runInNewContext('gc') as () => void
   const port = await serve(t, (request, response) => request.resume().on('end', () => response.end()))
   const client = await clientOf(t, port)
   const megabyte = 1024 * 1024
@@ -232,8 +229,8 @@ t.test('an upload is not held in memory', async t => {
   async function* upload() {
     for (let sent = 0; sent < 200; sent++) yield Buffer.alloc(megabyte)
     // The second collection waits until the buffers of the first are freed.
-    gc()
-    gc()
+    collectGarbage()
+    collectGarbage()
     held = process.memoryUsage().arrayBuffers
   }
   await client.fetch('http://web/', { method: 'POST', body: Readable.from(upload()) })

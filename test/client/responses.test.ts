@@ -1,11 +1,10 @@
 import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { Agent } from '../../client/src/agent.js'
 import { startApiStub } from '../support/api-stub.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 
 t.test('the client library times out when its agent hangs between the headers and the body', async t => {
   const server = http.createServer((_request, response) => {
@@ -14,8 +13,7 @@ t.test('the client library times out when its agent hangs between the headers an
     setTimeout(() => response.end('[]'), 20_000).unref()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  setFlagsFromString('--expose-gc')
-  const collecting = setInterval(runInNewContext('gc') as () => void, 300)
+  const collecting = setInterval(collectGarbage, 300)
   t.teardown(() => {
     clearInterval(collecting)
     server.close().closeAllConnections()

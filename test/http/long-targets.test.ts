@@ -1,14 +1,12 @@
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { secretOf } from '../../src/http/access/caller.js'
 import { callerKeyOf } from '../../src/http/limits/caller-key.js'
 import { RequestQuery } from '../../src/http/request/query.js'
 import { readRequestPath } from '../../src/http/request/request-path.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 
 void t.test('the parts of a request that become cache keys do not retain its long URL', async t => {
-  setFlagsFromString('--expose-gc')
-  const usedBytes = (): number => (runInNewContext('gc()'), process.memoryUsage().heapUsed)
+  const usedBytes = (): number => (collectGarbage(), process.memoryUsage().heapUsed)
   const before = usedBytes()
   const keys = Array.from({ length: 100 }, (_, at) => {
     const target = `/v1/kv/a-key-of-some-length?token=a-token-of-some-length-${at}&junk=${'x'.repeat(500_000)}`

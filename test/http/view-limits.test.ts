@@ -1,7 +1,6 @@
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { register } from '../../src/catalog/index.js'
+import { collectGarbage } from '../support/collect-garbage.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { client, server } from './support/server-and-client.js'
@@ -44,8 +43,6 @@ void t.test('both kinds of views are bounded in bytes', async t => {
 })
 
 void t.test('a cached response does not retain its dropped view', async t => {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
   const s1 = await server(t)
   const c1 = await client(t, [s1.address], { maxExactViews: 1 })
   await s1.catalog.execute(instance('web'))
@@ -54,7 +51,7 @@ void t.test('a cached response does not retain its dropped view', async t => {
   const firstRow = () => new WeakRef(c1.views.exact('instances', 'web', '', '')?.catalog.services.ofNode('n1')[0] ?? t)
   const rows = firstRow()
   await c1.get('/v1/health/service/other?stale')
-  t.ok(await until('its rows are freed', () => (collect(), rows.deref() === undefined)))
+  t.ok(await until('its rows are freed', () => (collectGarbage(), rows.deref() === undefined)))
 })
 
 void t.test('a name that is too long for a view does not break the other views', async t => {
