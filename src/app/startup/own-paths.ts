@@ -33,9 +33,13 @@ export function loadOwnPaths<Attempt extends PathsLoad>(
   let attempt = loadFrom(pathsOf(hostName))
   // Without the directory that sets the name, the node would lose that name again.
   const nameFile = attempt.load.settingOrigin('node_name')?.file ?? ''
-  if (!hasOwnPaths(attempt) && path.dirname(nameFile) !== path.join(target, 'hosts', hostName)) {
+  const isNamedByOwnFiles = path.dirname(nameFile) === path.join(target, 'hosts', hostName)
+  // The stated name comes first: with the wrong directory, the load may have fallen back to the last valid settings.
+  for (const name of isNamedByOwnFiles ? [] : [attempt.source.statedNodeName(), nameIn(attempt)]) {
+    if (isDeepStrictEqual(attempt.paths, pathsOf(name))) continue
     void attempt.persistence?.discard()
-    attempt = loadFrom(pathsOf(nameIn(attempt)))
+    attempt = loadFrom(pathsOf(name))
+    if (hasOwnPaths(attempt)) break
   }
   if (!hasOwnPaths(attempt))
     log.warn('the agent loads the deployed directory of another node name, so deployments cannot reach it', {

@@ -69,6 +69,11 @@ t.test('the directory is that of the node name, wherever the name comes from', a
   const incomplete = { 'deploy/common/a.json': { bootstrap_expect: 3 }, 'deploy/hosts/web/b.json': { server: true } }
   const client = { 'etc/name.json': { node_name: 'web', server: false } }
   await check('settings that are invalid without the directory', openMachine(t, { ...hosts, ...incomplete, ...client }))
+
+  const renamed = openMachine(t, hosts)
+  await renamed.run()
+  renamed.write({ ...incomplete, ...client })
+  await check('such settings, with last valid ones under the host name', renamed)
 })
 
 t.test('a renamed node drops the files of its previous name', async t => {
@@ -76,6 +81,16 @@ t.test('a renamed node drops the files of its previous name', async t => {
   await run(['-node=old'])
   const { load } = await run(['-node=new'])
   t.strictSame([servicesOf(load), load.revisionFiles, codesOf(load)], [[], [], []])
+})
+
+t.test('a new name whose settings are invalid leaves the node with its previous name and files', async t => {
+  for (const previous of [host, 'old']) {
+    const { run, write } = openMachine(t, { 'etc/name.json': { node_name: previous } })
+    await run()
+    write({ 'etc/name.json': { node_name: 'new', server: false }, 'etc/count.json': { bootstrap_expect: 3 } })
+    const { name, paths } = await run()
+    t.strictSame([name, paths], [previous, pathsOf(previous)])
+  }
 })
 
 t.test('a name that the deployed directory sets applies, with a warning', async t => {
