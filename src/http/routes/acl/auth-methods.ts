@@ -25,6 +25,7 @@ import { required } from '../../reads/selection.js'
 import { readAuthMethodBody, readBindingRule } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { authMethodStubJson, authMethodJson, bindingRuleJson } from '../../serializers/acl-json.js'
+import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
@@ -53,6 +54,7 @@ const methodRoutes = (deps: RouteDeps): readonly Route[] => [
     bodyLimit,
     PUT: {
       summary: 'Create an auth method',
+      parameters: casParameter,
       body: '`Name`, `Type` (`jwt` or `kubernetes`) and `Config`, with `Description`, `MaxTokenTTL` and `TokenLocality`.',
       ...aclEndpoint(deps, 'acl:write', call => setMethod(deps, call, readAuthMethodBody(call.request.body)), 'logins'),
     },
@@ -68,11 +70,13 @@ const methodRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update an auth method',
+      parameters: casParameter,
       body: 'The complete auth method, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', call => setMethod(deps, call, namedInPath(call.request)), 'logins'),
     },
     DELETE: {
       summary: 'Delete an auth method with its rules and tokens',
+      parameters: casParameter,
       ...aclEndpoint(deps, 'acl:write', ({ request }) => removeMethod(deps, request), 'logins'),
     },
   },
@@ -107,11 +111,13 @@ const bindingRuleRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update a binding rule',
+      parameters: casParameter,
       body: 'The complete rule, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => updateRule(deps, request), 'logins'),
     },
     DELETE: {
       summary: 'Delete a binding rule',
+      parameters: casParameter,
       ...aclEndpoint(deps, 'acl:write', ({ request }) => removeRule(deps, request), 'logins'),
     },
   },
@@ -147,24 +153,23 @@ function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
 
 async function setMethod(
   { catalog, settings }: RouteDeps,
-  { logins, request: { consul, cause } }: AclCall,
+  { logins, request: { query, consul, cause } }: AclCall,
   request: AuthMethodRequest,
 ): Promise<ApiResponse> {
   if (request.tokenLocality === 'global' && isSecondary(settings()))
     throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
   await logins.assertReachable(readAuthMethod(catalog, request, consul.maxTokenLifetime))
-  const { result } = await catalog.execute(setAuthMethod(request, randomUUID()), cause)
+  const command = withCas(query, 'auth-method', request.name, setAuthMethod(request, randomUUID()))
+  const { result } = await catalog.execute(command, cause)
   const method = catalog.authMethods.get(result)
   if (method === undefined) throw deletedAfterWrite('auth method')
   return json(authMethodJson(method, catalog))
 }
 
-async function removeMethod({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
-  return deletedObject(
-    consul,
-    'auth method',
-    (await catalog.execute(deleteAuthMethod(required(rest, noName)), cause)).result,
-  )
+async function removeMethod({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
+  const name = required(rest, noName)
+  const command = withCas(query, 'auth-method', name, deleteAuthMethod(name))
+  return deletedObject(consul, 'auth method', (await catalog.execute(command, cause)).result)
 }
 
 function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
@@ -199,7 +204,8 @@ async function updateRule({ catalog }: RouteDeps, request: ApiRequest): Promise<
   const id = required(request.rest, noId)
   const input = ruleIn(request)
   assertSameId(input.id, id)
-  const { result } = await catalog.execute(updateBindingRule({ ...input, id }, assertSelector), request.cause)
+  const command = withCas(request.query, 'binding-rule', id, updateBindingRule({ ...input, id }, assertSelector))
+  const { result } = await catalog.execute(command, request.cause)
   return ruleResponse(catalog, result, request.consul)
 }
 
@@ -214,12 +220,10 @@ function assertSameId(input: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
 }
 
-async function removeRule({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
-  return deletedObject(
-    consul,
-    'binding rule',
-    (await catalog.execute(deleteBindingRule(required(rest, noId)), cause)).result,
-  )
+async function removeRule({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, noId)
+  const command = withCas(query, 'binding-rule', id, deleteBindingRule(id))
+  return deletedObject(consul, 'binding rule', (await catalog.execute(command, cause)).result)
 }
 
 function ruleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {

@@ -13,6 +13,7 @@ import { readPolicy } from '../../request/acl-bodies.js'
 import { warningHeader } from '../../middleware/registration-warnings.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { policyStubJson, policyJson } from '../../serializers/acl-json.js'
+import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
@@ -46,11 +47,13 @@ export const aclPolicyRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update a policy',
+      parameters: casParameter,
       body: 'The complete policy, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
     },
     DELETE: {
       summary: 'Delete a policy',
+      parameters: casParameter,
       ...aclEndpoint(deps, 'acl:write', ({ request }) => remove(deps, request), 'primary'),
     },
   },
@@ -94,17 +97,19 @@ async function create({ catalog }: RouteDeps, { body, cause }: ApiRequest): Prom
   return policyResponse(catalog, (await catalog.execute(createPolicy({ ...input, id: randomUUID() }), cause)).result)
 }
 
-async function update({ catalog }: RouteDeps, { body, rest, cause }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, query, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
   const input = readPolicy(body)
   if (input.id !== '' && input.id !== id)
     throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
-  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...input, id }), cause)).result)
+  const command = withCas(query, 'policy', id, updatePolicy({ ...input, id }))
+  return policyResponse(catalog, (await catalog.execute(command, cause)).result)
 }
 
-async function remove({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
-  return deletedObject(consul, 'policy', (await catalog.execute(deletePolicy(id), cause)).result)
+  const command = withCas(query, 'policy', id, deletePolicy(id))
+  return deletedObject(consul, 'policy', (await catalog.execute(command, cause)).result)
 }
 
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */

@@ -12,6 +12,7 @@ import { required } from '../../reads/selection.js'
 import { readRole } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { roleJson } from '../../serializers/acl-json.js'
+import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
@@ -45,11 +46,13 @@ export const aclRoleRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update a role',
+      parameters: casParameter,
       body: 'The complete role, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
     },
     DELETE: {
       summary: 'Delete a role',
+      parameters: casParameter,
       ...aclEndpoint(deps, 'acl:write', ({ request }) => remove(deps, request), 'primary'),
     },
   },
@@ -96,11 +99,12 @@ async function create({ catalog }: RouteDeps, { body, consul, cause }: ApiReques
   )
 }
 
-async function update({ catalog }: RouteDeps, { body, rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
   const input = readRole(body, consul)
   assertSameId(input.id, id)
-  return roleResponse(catalog, (await catalog.execute(updateRole({ ...input, id }), cause)).result, consul)
+  const command = withCas(query, 'role', id, updateRole({ ...input, id }))
+  return roleResponse(catalog, (await catalog.execute(command, cause)).result, consul)
 }
 
 function assertSameId(input: string, id: string): void {
@@ -108,9 +112,10 @@ function assertSameId(input: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
 }
 
-async function remove({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
-  return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id), cause)).result)
+  const command = withCas(query, 'role', id, deleteRole(id))
+  return deletedObject(consul, 'role', (await catalog.execute(command, cause)).result)
 }
 
 function roleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {

@@ -20,6 +20,7 @@ import { required } from '../../reads/selection.js'
 import { readCloneDescription, readToken } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
 import { policyJson, roleJson, tokenStubJson, tokenJson } from '../../serializers/acl-json.js'
+import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint, canReadSecrets, type AclCall } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
@@ -71,10 +72,15 @@ export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update a token',
+      parameters: casParameter,
       body: 'The complete token, as returned by a read. `BoundNode` can be added, but not changed or removed.',
       ...aclEndpoint(deps, 'acl:write', call => update(deps, call), 'token'),
     },
-    DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
+    DELETE: {
+      summary: 'Delete a token',
+      parameters: casParameter,
+      ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token'),
+    },
     suffixes: {
       '/clone': {
         accepts: 'forwarded',
@@ -134,7 +140,8 @@ async function update({ catalog, clock, settings }: RouteDeps, { request }: AclC
   const input = readToken(request.body, request.consul, settings().datacenter)
   if (input.accessor !== '' && !sameName(input.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
-  const { result } = await catalog.execute(updateToken({ ...input, accessor }, clock.now()), request.cause)
+  const command = withCas(request.query, 'token', accessor, updateToken({ ...input, accessor }, clock.now()))
+  const { result } = await catalog.execute(command, request.cause)
   return tokenResponse(catalog, result, request.consul)
 }
 
@@ -149,11 +156,8 @@ async function clone({ catalog, clock }: RouteDeps, { request }: AclCall): Promi
 
 async function remove({ catalog }: RouteDeps, { request, secret }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  return deletedObject(
-    request.consul,
-    'token',
-    (await catalog.execute(deleteToken(accessor, secret), request.cause)).result,
-  )
+  const command = withCas(request.query, 'token', accessor, deleteToken(accessor, secret))
+  return deletedObject(request.consul, 'token', (await catalog.execute(command, request.cause)).result)
 }
 
 /** Returns a token that was just written, including its secret. */
