@@ -18,16 +18,31 @@ export class ApiError extends Error {
   }
 }
 
+export const apiErrorOf = (error: unknown): ApiError =>
+  error instanceof ApiError ? error : new ApiError(String(error), 0, '')
+
+interface RequestOptions {
+  /** Overrides the current token. */
+  readonly secret?: string
+  readonly signal?: AbortSignal | undefined
+}
+
 /**
- * Calls the API. Sends a string body as is and anything else as JSON. `secret` overrides the current token.
+ * Calls the API. Sends a string body as is and anything else as JSON.
  * @throws ApiError
  */
-export async function request(method: string, path: string, body?: unknown, secret?: string): Promise<Response> {
+export async function request(
+  method: string,
+  path: string,
+  body?: unknown,
+  { secret, signal }: RequestOptions = {},
+): Promise<Response> {
   let response: Response
   try {
     response = await fetch(urlOf(path), {
       method,
       headers: credentials(secret),
+      signal: signal ?? null,
       ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
     })
   } catch {
@@ -42,7 +57,8 @@ export async function request(method: string, path: string, body?: unknown, secr
  * GETs a path and parses the JSON response.
  * @throws ApiError
  */
-export const read = async <Data>(path: string): Promise<Data> => (await (await request('GET', path)).json()) as Data
+export const read = async <Data>(path: string, signal?: AbortSignal): Promise<Data> =>
+  (await (await request('GET', path, undefined, { signal })).json()) as Data
 
 /** Appends query parameters, omitting those that are '' or undefined. */
 export function withQuery(path: string, query: Readonly<Record<string, string | undefined>>): string {

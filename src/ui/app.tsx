@@ -2,8 +2,11 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { route, setQueryParam, datacenter, linkTo } from './route.js'
 import { KeyboardShortcuts } from './keyboard-shortcuts.js'
-import { disconnectedSince, useLive } from './live/live.js'
-import { clockText } from './components/time.js'
+import { disconnection, useLive } from './live/live.js'
+import { isOutage } from './live/outage.js'
+import { StaleNotice } from './live/stale-notice.js'
+import { useScrollRestoration } from './navigation.js'
+import { token } from './session.js'
 import { texts } from './texts.js'
 import type { AgentSelfJson } from './types.js'
 import { Access } from './pages/acl/access.js'
@@ -48,10 +51,12 @@ export function App() {
   const name = path.slice(1).join('/')
   useEffect(() => {
     document.title = `${name === '' ? texts.menu[current] : name} - ${texts.name}`
-    scrollTo(0, 0)
   }, [current, name])
+  useScrollRestoration()
+  // A page retains no drafts or responses of another subject, datacenter or token. Logging out reports its own errors.
+  const pageKey = JSON.stringify([datacenter.value, current, name, current === 'access' || token.value])
   return (
-    <div class={disconnectedSince.value === undefined ? 'app' : 'app lost'}>
+    <div class={disconnection.value === undefined && !isOutage.value ? 'app' : 'app stale'}>
       <a class="skip" href="#main" onClick={focusContent}>
         {texts.skip}
       </a>
@@ -61,13 +66,9 @@ export function App() {
         </a>
         <Menu current={current} />
         <Datacenters />
+        <StaleNotice />
       </header>
-      {disconnectedSince.value !== undefined && (
-        <div class="notice lost-note" role="alert">
-          {texts.lost.since(clockText(disconnectedSince.value))}
-        </div>
-      )}
-      <main id="main" tabIndex={-1}>
+      <main key={pageKey} id="main" tabIndex={-1}>
         {current === 'access' ? pages.access() : <LoginGate>{pages[current](name)}</LoginGate>}
       </main>
       <Footer />
@@ -87,7 +88,8 @@ const aclOff = 401
 
 function Menu({ current }: { readonly current: PageName }) {
   const self = useLive('/v1/acl/token/self')
-  const hasAcl = self.state === 'ready' || (self.state === 'refused' && self.status !== aclOff)
+  // The page with the logout must be available while the agent is not.
+  const hasAcl = token.value !== '' || self.state === 'ready' || (self.state === 'refused' && self.status !== aclOff)
   const visible = names.filter(name => name !== 'access' || hasAcl)
   const menu = useRef<HTMLElement>(null)
   // The menu overflows in a narrow window, so scroll the current item into view.

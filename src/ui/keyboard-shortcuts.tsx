@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { goTo } from './route.js'
-import { Dialog } from './components/action.js'
+import { Dialog } from './components/dialog.js'
+import { visit } from './navigation.js'
 import { texts } from './texts.js'
 
 /** Pages reachable with `g` followed by a letter. */
@@ -10,11 +11,18 @@ const shortcutPages: Readonly<Record<string, string>> = { o: '', s: 'services', 
 export function KeyboardShortcuts() {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
+    setOpen(false)
+  }, [visit.value])
+  useEffect(() => {
     let previousKey = ''
     const onKeyDown = (event: KeyboardEvent): void => {
       const { key } = event
       const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select')
-      if (key === 'Escape' && isTyping) event.target.blur()
+      if (key === 'Escape' && isTyping) {
+        // The browser would empty a search box without reporting that as input.
+        if (event.target.matches('.search')) event.preventDefault()
+        event.target.blur()
+      }
       if (isTyping || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') !== null)
         return
       const page = previousKey === 'g' ? shortcutPages[key] : undefined

@@ -1,4 +1,5 @@
-import { computed, signal } from '@preact/signals'
+import { computed } from '@preact/signals'
+import { fragment } from './navigation.js'
 
 /** The current route, parsed from the URL fragment: `#/services/web?dc=dc2`. */
 export interface PageRoute {
@@ -7,15 +8,9 @@ export interface PageRoute {
   readonly query: URLSearchParams
 }
 
-const hash = signal(location.hash)
-
-addEventListener('hashchange', () => {
-  hash.value = location.hash
-})
-
 /** The current route. It holds all selections, so they can be shared, bookmarked and restored with Back. */
 export const route = computed<PageRoute>(() => {
-  const [path = '', query = ''] = hash.value.replace(/^#\/?/, '').split(/\?(.*)/s)
+  const [path = '', query = ''] = fragment.value.replace(/^#\/?/, '').split(/\?(.*)/s)
   return { path: path.split('/').filter(Boolean).map(decoded), query: new URLSearchParams(query) }
 })
 
@@ -53,5 +48,5 @@ export function setQueryParam(name: string, value: string): void {
   const { path, query } = route.peek()
   const next = linkTo(path, { ...Object.fromEntries(query), [name]: value })
   history.replaceState(history.state, '', next)
-  hash.value = next
+  fragment.value = location.hash
 }

@@ -33,7 +33,25 @@ export const texts = {
     title: 'The agent is not responding',
     since: (time: string) =>
       `The agent has not responded since ${time}. The data shown may be stale; the page reconnects automatically.`,
+    rejected: (time: string, response: string) =>
+      `The page has had no updates since ${time}, because its stream is rejected with ${response}. It tries again automatically.`,
     hint: 'check that it is running: muster ready',
+  },
+  outage: {
+    noLeader: 'The servers have no leader.',
+    noServer: 'This agent cannot reach a server.',
+    old: (time: string | undefined) =>
+      `The data shown is old${time === undefined ? '' : ` (last confirmed at ${time})`}, so nodes and instances may have failed since.`,
+  },
+  draft: {
+    leave: 'Your edit has not been saved. Discard it and leave?',
+    changed: (noun: string) => `This ${noun} was changed while you were editing it`,
+    deleted: (noun: string) => `This ${noun} was deleted while you were editing it`,
+    notWritten: 'Your edit was not written.',
+    current: (field: string, isEmpty: boolean) => `The field "${field}" is now${isEmpty ? ' empty.' : ':'}`,
+    useTheirs: 'Discard my edit',
+    useMine: 'Keep my edit',
+    reviewHint: 'cancel, review the change, and try again',
   },
   loading: 'Loading',
   refused: {
@@ -43,6 +61,8 @@ export const texts = {
     mayBeFiltered: 'ACLs may hide entries, because you have not logged in.',
     logIn: 'Log in with another token',
     failed: 'The request failed',
+    tooLong: 'The name or the filter is too long for the web UI. Shorten it, or use the command line.',
+    unexpected: (status: number) => `The agent sent an unexpected response with status ${status}.`,
   },
   copy: 'Copy',
   copied: 'Copied',
@@ -101,31 +121,39 @@ export const texts = {
   ...clusterTexts,
   services: {
     title: 'Services',
-    search: 'Search names and tags',
+    search: 'Search names, tags, IDs, addresses and ports',
     expression: 'API filter expression',
     expressionHint: 'Example: Service.Meta.version == "2" or "v2" in Service.Tags',
     all: 'all',
     none: 'No service is declared yet',
     noneDetail: 'Put a file like this in the configuration directory; it takes effect immediately:',
     noMatch: 'No service matches',
+    instancesLabel: 'Instances',
+    foundInstances: (number: number) => count(number, 'matching instance'),
     reset: 'Show all',
     instances: (number: number) => count(number, 'instance'),
     shown: (shown: number, all: number) =>
       shown === all ? count(all, 'service') : `${shown.toLocaleString('en')} of ${count(all, 'service')}`,
     healthy: (healthy: number, all: number) => `${healthy} of ${all} healthy`,
-    inMaintenance: (number: number) => `${number} in maintenance`,
     noChecks: 'no checks',
   },
   service: {
     gone: (name: string) => `There is no service ${name}`,
     goneDetail: 'It is not registered, or you do not have permission to view it.',
-    names: 'DNS names',
-    noRecords: 'nothing: no instance passes its checks',
-    lastResort: 'Too few instances are healthy, so this agent answers with failing ones (dns_config.serve_critical).',
-    nearer: (group: string, leftOut: number) =>
-      `This agent prefers its own ${group}, and leaves ${count(leftOut, 'instance')} out of address answers (dns_config.prefer).`,
-    passing: (passing: number, all: number) =>
-      passing === all ? `${count(all, 'instance')}, all passing` : `${count(all, 'instance')}, ${passing} passing`,
+    allPassing: (all: number) => `${count(all, 'instance')}, all passing`,
+    health: (all: number, healthy: number | undefined, others: readonly string[]) =>
+      `${healthy === undefined ? count(all, 'instance') : `${healthy} of ${all} healthy`} (${others.join(', ')})`,
+    inState: {
+      critical: (number: number) => `${number} critical`,
+      warning: (number: number) => `${number} with a warning`,
+      maintenance: (number: number) => `${number} in maintenance`,
+    },
+    search: 'Search IDs, addresses and ports',
+    tagFilter: { label: 'Tag', all: 'all tags' },
+    nodeFilter: { label: 'Node', all: 'all nodes' },
+    shown: (shown: number, all: number) => `${shown.toLocaleString('en')} of ${count(all, 'instance')}`,
+    noMatch: 'No instance matches',
+    more: (hidden: number) => `Show more (${hidden.toLocaleString('en')} not shown)`,
     node: 'Node',
     ofNode: 'Node agent',
     declaredBy: 'Declared in',
@@ -145,7 +173,8 @@ export const texts = {
     maintainHint: 'It is left out of DNS and of queries for healthy instances until you end the maintenance.',
     reason: 'Reason',
     deregister: 'Deregister',
-    deregisterConfirm: (id: string) => `Deregister ${id}?`,
+    deregisterConfirm: (id: string, node: string) => `Deregister ${id} on ${node}?`,
+    changedSince: 'The service was not deregistered, because it has changed since this dialog opened.',
     deregisterDetail: 'It was registered through the API and stays removed until it is registered again.',
     containerHint: 'To remove it, stop the container',
     fileHint: 'To remove it, remove it from the file',
@@ -158,6 +187,28 @@ export const texts = {
     priority: 'Priority',
     locality: 'Locality',
     details: (id: string) => `Details of ${id}`,
+  },
+  dns: {
+    title: 'DNS names',
+    nonePassing: 'Not in DNS: no instance passes its checks.',
+    notInDns: (service: string) =>
+      `Not in DNS, although an instance passes its checks. "muster explain ${service}" shows why.`,
+    notLabel:
+      'Not in DNS: the name of this service is not a DNS label. A label has no dots, and at most 63 characters.',
+    denied: 'Your token may not find out whether this service is in DNS.',
+    /** By the `Cause` of a verdict. */
+    causes: {
+      'disabled': 'DNS is disabled on this agent.',
+      'token': 'Not in DNS: the DNS token of this agent is invalid.',
+      'no-data': 'DNS cannot answer, because this agent has no data for the name.',
+    } as Readonly<Record<string, string>>,
+    unknown: (cause: string) => `It is unknown whether this service is in DNS (${cause}).`,
+    warning: (cause: string, remedy: string) => `${cause}. To fix it, ${remedy}.`,
+    lastResort: 'Too few instances are healthy, so this agent answers with failing ones (dns_config.serve_critical).',
+    nearer: (group: string, leftOut: number) =>
+      `This agent prefers its own ${group}, and leaves ${count(leftOut, 'instance')} out of address answers (dns_config.prefer).`,
+    noRecords: (code: string) => `no records (${code})`,
+    recordsDenied: 'showing the records requires agent:read',
   },
   nodes: {
     title: 'Nodes',

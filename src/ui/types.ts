@@ -75,6 +75,7 @@ export interface NodeDetailsJson extends Node {
 export interface AgentService extends Service {
   readonly Origin: string
   readonly OriginAccessor?: string
+  readonly ContentHash: string
   readonly TagsFromChecks?: Readonly<Record<string, Pick<CheckJson, 'Status' | 'Output' | 'Type' | 'StatusSince'>>>
 }
 
@@ -83,6 +84,17 @@ export interface StatusChangeJson {
   readonly Status: Status
   readonly Since: string
   readonly Output: string
+}
+
+/** An entry of `/v1/internal/ui/sessions`. */
+export interface SessionJson {
+  readonly ID: string
+  readonly Name: string
+  readonly Node: string
+  readonly TTL: string
+  readonly Behavior: string
+  /** The keys that it has locked. */
+  readonly Keys: readonly string[]
 }
 
 export interface MemberJson {

@@ -85,6 +85,16 @@ const cases: readonly Case[] = [
     'unregistered 20, critical 21, passing 24',
   ],
   [
+    'a new instance passes its first check at once',
+    [service(20, 'registered'), check(20.0001, 'critical', 'passing')],
+    'unregistered 20.0001, passing 24',
+  ],
+  [
+    'a short failure is shown',
+    [check(20, 'passing', 'critical'), check(20.0001, 'critical', 'passing')],
+    'passing 20, critical 20.0001, passing 24',
+  ],
+  [
     'the status of a check that went with its service is not recorded',
     [service(5, 'deregistered'), service(6, 'registered')],
     'unknown 5, unregistered 6, passing 24',

@@ -1,108 +1,99 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { ApiError } from '../api.js'
+import { useState } from 'preact/hooks'
+import { apiErrorOf, type ApiError } from '../api.js'
 import { texts } from '../texts.js'
+import { Dialog, useDialog } from './dialog.js'
 import { ErrorNotice } from './loaded-data.js'
 
 /** Runs an async action and tracks its busy state and error. */
 export function useAction(): {
   readonly isBusy: boolean
   readonly failure: ComponentChildren
-  readonly run: (work: () => Promise<unknown>) => Promise<boolean>
+  readonly run: (work: () => Promise<unknown>) => void
+  readonly clearFailure: () => void
 } {
   const [isBusy, setBusy] = useState(false)
   const [apiError, setApiError] = useState<ApiError>()
-  const run = async (work: () => Promise<unknown>): Promise<boolean> => {
-    setBusy(true)
+  const clearFailure = (): void => {
     setApiError(undefined)
+  }
+  const run = async (work: () => Promise<unknown>): Promise<void> => {
+    setBusy(true)
+    clearFailure()
     try {
       await work()
-      return true
     } catch (error) {
-      setApiError(error instanceof ApiError ? error : new ApiError(String(error), 0, ''))
-      return false
+      setApiError(apiErrorOf(error))
     } finally {
       setBusy(false)
     }
   }
   const failure = apiError && <ErrorNotice status={apiError.status} message={apiError.message} hint={apiError.hint} />
-  return { isBusy, failure, run }
-}
-
-interface ActionProps {
-  readonly label: string
-  readonly work: () => Promise<unknown>
-  /** If set, asks for confirmation first. */
-  readonly confirmation?: { readonly title: string; readonly detail: ComponentChildren }
+  return { isBusy, failure, run: work => void run(work), clearFailure }
 }
 
 /** A button that runs an API action and shows its error. */
-export function Action({ label, work, confirmation }: ActionProps) {
+export function Action({ label, work }: { readonly label: string; readonly work: () => Promise<unknown> }) {
   const { isBusy, failure, run } = useAction()
-  const [isConfirming, setConfirming] = useState(false)
   return (
     <>
-      <button
-        type="button"
-        class={confirmation === undefined ? '' : 'danger'}
-        disabled={isBusy}
-        onClick={() => {
-          if (confirmation === undefined) void run(work)
-          else setConfirming(true)
-        }}
-      >
+      <button type="button" disabled={isBusy} onClick={() => run(work)}>
         {label}
       </button>
-      {!isConfirming && failure}
-      {isConfirming && confirmation !== undefined && (
-        <Dialog
-          title={confirmation.title}
-          onClose={() => {
-            setConfirming(false)
-          }}
-        >
-          <p>{confirmation.detail}</p>
+      {failure}
+    </>
+  )
+}
+
+/** What a dialog shows, and the work that affects exactly that. The work fails if the objects have changed since. */
+export interface Confirmation {
+  readonly title: string
+  readonly detail: ComponentChildren
+  readonly work: () => Promise<unknown>
+}
+
+interface ConfirmedActionProps {
+  readonly label: string
+  /** The label of the dialog's button, if it differs. */
+  readonly confirmLabel?: string
+  /** Called once, when the dialog opens. */
+  readonly prepare: () => Confirmation | Promise<Confirmation>
+}
+
+/** A button for a destructive action, which asks for confirmation first. */
+export function ConfirmedAction({ label, confirmLabel = label, prepare }: ConfirmedActionProps) {
+  const { isBusy, failure, run, clearFailure } = useAction()
+  const { subject: confirmation, open, close } = useDialog<Confirmation>()
+  const cancel = (): void => {
+    clearFailure()
+    close()
+  }
+  return (
+    <>
+      <button type="button" class="danger" disabled={isBusy} onClick={() => run(async () => open(await prepare()))}>
+        {label}
+      </button>
+      {confirmation === undefined ? (
+        failure
+      ) : (
+        <Dialog title={confirmation.title} onClose={cancel}>
+          {confirmation.detail}
           {failure}
           <div class="buttons">
             <button
               type="button"
               class="danger"
               disabled={isBusy}
-              onClick={() => void run(work).then(isDone => isDone && setConfirming(false))}
+              onClick={() => run(() => confirmation.work().then(close))}
             >
-              {label}
+              {confirmLabel}
             </button>
-            <button
-              type="button"
-              onClick={() => {
-                setConfirming(false)
-              }}
-            >
+            <button type="button" disabled={isBusy} onClick={cancel}>
               {texts.cancel}
             </button>
           </div>
         </Dialog>
       )}
     </>
-  )
-}
-
-interface DialogProps {
-  readonly title: string
-  readonly onClose: () => void
-  readonly children: ComponentChildren
-}
-
-/** A modal dialog that traps keyboard focus until it is closed. */
-export function Dialog({ title, onClose, children }: DialogProps) {
-  const dialog = useRef<HTMLDialogElement>(null)
-  useEffect(() => {
-    dialog.current?.showModal()
-  }, [])
-  return (
-    <dialog ref={dialog} aria-label={title} onClose={onClose}>
-      <h2>{title}</h2>
-      {children}
-    </dialog>
   )
 }

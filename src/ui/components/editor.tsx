@@ -38,7 +38,7 @@ interface EditorProps {
   readonly language: Language
   readonly rows?: number
   /** Without it, the value is read-only. */
-  readonly onInput?: (value: string) => void
+  readonly onInput?: ((value: string) => void) | undefined
 }
 
 /** A textarea with syntax highlighting, which is drawn in an aligned layer behind it. */

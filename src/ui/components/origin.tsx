@@ -1,4 +1,6 @@
-import { linkTo } from '../route.js'
+import { useLive } from '../live/live.js'
+import { datacenter, linkTo } from '../route.js'
+import type { AgentSelfJson } from '../types.js'
 
 /** Links a position such as `conf/web3.json:4` or `conf/web3.json:4:7` to that line. */
 export function OriginLink({ origin }: { readonly origin: string }) {
@@ -8,4 +10,11 @@ export function OriginLink({ origin }: { readonly origin: string }) {
       <code>{origin}</code>
     </a>
   )
+}
+
+/** A position in the servers' files. Only a server links it, since another agent may have a file of that name. */
+export function ServerOrigin({ origin }: { readonly origin: string }) {
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
+  const isOwnFile = self.state === 'ready' && self.data.Config.Server && datacenter.value === ''
+  return isOwnFile ? <OriginLink origin={origin} /> : <code>{origin}</code>
 }

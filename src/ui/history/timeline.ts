@@ -29,7 +29,26 @@ export function timeline({ node, id, checks }: CurrentInstance, log: ServiceLog)
     const continued = segments.at(-1)?.state === state ? segments.pop() : undefined
     segments.push({ from: continued?.from ?? from, to: starts[at + 1] ?? end, state })
   }
-  return segments
+  return withoutStartups(segments, entries)
+}
+
+/** A new check is critical until its first run, which normally ends within this time. */
+const maxStartupMs = 1000
+
+/** Counts the moment before the first results of a new instance's checks as the time before its registration. */
+function withoutStartups(segments: readonly Segment[], entries: readonly ChangeJson[]): readonly Segment[] {
+  const registrations = entries.filter(({ Kind, Action }) => Kind === 'service' && Action === 'registered')
+  const isStartup = ({ from, to, state }: Segment): boolean =>
+    state === 'critical'
+    && to !== segments.at(-1)?.to
+    && to - from < maxStartupMs
+    && registrations.some(({ Time }) => Date.parse(Time) === from)
+  const result: Segment[] = []
+  for (const segment of segments) {
+    const previous = isStartup(segment) ? result.pop() : undefined
+    result.push(previous === undefined ? segment : { ...previous, to: segment.to })
+  }
+  return result
 }
 
 function stateAt(tracks: readonly Track[], time: number): PastState {

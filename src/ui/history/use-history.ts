@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { withQuery } from '../api.js'
+import { instanceKey } from '../instances.js'
 import { datacenter } from '../route.js'
 import type { Live } from '../live/live.js'
 import { useData } from '../components/use-data.js'
@@ -26,8 +27,6 @@ const maxHistoryEntries = 5000
 const refreshMs = 30_000
 /** The pause between two searches while statuses keep changing. */
 const changeDelayMs = 2000
-
-export const instanceKey = ({ Node, Service }: InstanceJson): string => `${Node.Node}/${Service.ID}`
 
 const statusesOf = (instances: readonly InstanceJson[]): string =>
   JSON.stringify(instances.map(one => [instanceKey(one), one.Checks.map(({ CheckID, Status }) => [CheckID, Status])]))

@@ -2,7 +2,9 @@ import { signal, type Signal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import { urlOf, withQuery } from '../api.js'
 import { credentials, token } from '../session.js'
+import { texts } from '../texts.js'
 import { bodyAfter, EventReader, type ResponseEvent } from './events.js'
+import { isOutage, readablePath } from './outage.js'
 
 /**
  * The current response to a watched request. When ready, `hint` is set if the result is empty because ACLs filtered out
@@ -13,6 +15,8 @@ export type Live<Data> = { readonly filtered?: boolean } & (
   | { readonly state: 'ready'; readonly data: Data; readonly index: string; readonly hint: string }
   | { readonly state: 'refused'; readonly status: number; readonly message: string; readonly hint: string }
 )
+
+export const isMissing = (live: Live<unknown>): boolean => live.state === 'refused' && live.status === 404
 
 interface WatchedRequest {
   readonly path: string
@@ -35,8 +39,20 @@ const maxCached = 12
 
 const loading: Live<never> = { state: 'loading' }
 
-/** When the agent stopped responding, in wall-clock milliseconds; undefined while it responds. */
-export const disconnectedSince = signal<number | undefined>(undefined)
+/** All watches share one URL, and the agent accepts 16 KiB of headers. The longest ASCII key fits into this. */
+const maxEncodedPath = 6000
+
+const tooLong: Live<never> = { state: 'refused', status: 414, message: texts.refused.tooLong, hint: '' }
+
+interface Disconnection {
+  /** The time of the last data, in wall-clock milliseconds. */
+  readonly since: number
+  /** The response, if the stream was rejected. */
+  readonly rejection: string | undefined
+}
+
+/** Undefined while the stream works. */
+export const disconnection = signal<Disconnection | undefined>(undefined)
 
 /** Time of the last data from the agent. */
 let lastContact = Date.now()
@@ -47,11 +63,13 @@ let scheduled: ReturnType<typeof setTimeout> | undefined
 
 /**
  * Watches a GET request and rerenders the component when the response changes. All watches share one connection, which
- * is open only while the page is visible. An undefined path requests nothing.
+ * is open only while the page is visible. An undefined path requests nothing. A stream has at most 24 watches, so a
+ * path that depends on a row of a list belongs in `useData`.
  */
 export function useLive<Data>(path: string | undefined): Live<Data> {
+  const isTooLong = encodeURIComponent(path ?? '').length > maxEncodedPath
   useLayoutEffect(() => {
-    if (path === undefined) return
+    if (path === undefined || isTooLong) return
     const entry = entryOf(path)
     entry.users++
     update(0)
@@ -60,6 +78,7 @@ export function useLive<Data>(path: string | undefined): Live<Data> {
       update(unwatchDelayMs)
     }
   }, [path])
+  if (isTooLong) return tooLong
   return path === undefined ? loading : (entryOf(path).response.value as Live<Data>)
 }
 
@@ -103,38 +122,43 @@ async function connect(active: readonly WatchedRequest[]): Promise<void> {
   disconnect()
   const abort = new AbortController()
   const current = (connection = { abort, paths: new Set(active.map(({ path }) => path)) })
-  try {
-    await receive(active, abort)
-  } catch {
-    // Reconnect regardless of the error.
-  }
+  const contactBefore = lastContact
+  // Reconnect regardless of the error.
+  const rejection = await receive(active, abort).catch(() => undefined)
+  const isSilent = abort.signal.aborted || lastContact === contactBefore
+  abort.abort()
   if (connection !== current) return
   connection = undefined
-  disconnectedSince.value ??= lastContact
+  // A stream also ends when a watch loses its permission. The next attempt shows whether the agent is gone.
+  if (isSilent) disconnection.value = { since: lastContact, rejection }
   // The next connection may reach another agent, where these indexes are meaningless.
   for (const entry of watched.values()) entry.index = undefined
   update(500)
 }
 
-async function receive(active: readonly WatchedRequest[], abort: AbortController): Promise<void> {
-  const targets = active.map(({ path, index }) => withQuery(path, { index }))
+/** The statuses with which a proxy reports that the agent does not respond. */
+const gatewayErrors = [502, 504]
+
+/** Applies events until the stream ends. Returns the response if the stream was rejected. */
+async function receive(active: readonly WatchedRequest[], abort: AbortController): Promise<string | undefined> {
+  const targets = active.map(({ path, index }) => withQuery(readablePath(path), { index }))
   const query = new URLSearchParams([...targets.map(target => ['watch', target]), ['patch', '']])
   let watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
   try {
-    const { ok, body } = await fetch(urlOf(`/v1/agent/stream?${query.toString()}`), {
+    const { ok, status, statusText, body } = await fetch(urlOf(`/v1/agent/stream?${query.toString()}`), {
       headers: credentials(),
       signal: abort.signal,
     })
-    if (!ok || body === null) return
+    if (!ok || body === null) return gatewayErrors.includes(status) ? undefined : `${status} ${statusText}`.trim()
     const reader = body.pipeThrough(new TextDecoderStream()).getReader()
     const events = new EventReader()
     for (;;) {
       const { done, value } = await reader.read()
-      if (done || abort.signal.aborted) return
+      if (done || abort.signal.aborted) return undefined
       clearTimeout(watchdog)
       watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
       lastContact = Date.now()
-      disconnectedSince.value = undefined
+      disconnection.value = undefined
       for (const event of events.read(value)) applyEvent(active[event.watch], event)
     }
   } finally {
@@ -146,23 +170,38 @@ function applyEvent(entry: WatchedRequest | undefined, event: ResponseEvent): vo
   if (entry === undefined) return
   entry.body = bodyAfter(entry.body, event)
   entry.index = event.index
-  const { status, index = '', hint = '', filtered = false } = event
-  entry.response.value =
-    status < 400
-      ? { state: 'ready', data: JSON.parse(entry.body) as unknown, index, hint, filtered }
-      : { state: 'refused', status, message: entry.body.trim(), hint, filtered }
+  entry.response.value = responseOf(entry.body, event)
+}
+
+/** Never throws, so that a bad response affects only its own watch. */
+function responseOf(body: string, { status, index = '', hint = '', ...event }: ResponseEvent): Live<unknown> {
+  const filtered = event.filtered === true
+  const failure = (message: string): Live<never> => ({ state: 'refused', status, message, hint, filtered })
+  if (status >= 400) return failure(body.trim())
+  try {
+    return { state: 'ready', data: JSON.parse(body) as unknown, index, hint, filtered }
+  } catch {
+    return failure(texts.refused.unexpected(status))
+  }
+}
+
+function reconnect(): void {
+  disconnect()
+  for (const entry of watched.values()) entry.index = undefined
+  update(0)
 }
 
 document.addEventListener('visibilitychange', () => {
   update(0)
 })
 
+isOutage.subscribe(reconnect)
+
 // Logging in or out changes what is visible.
 token.subscribe(() => {
-  disconnect()
   for (const entry of watched.values()) {
-    entry.index = undefined
+    entry.body = ''
     entry.response.value = loading
   }
-  update(0)
+  reconnect()
 })

@@ -16,6 +16,26 @@ interface ChangesJson {
 
 const { changes: words } = texts
 
+const refreshMs = 5000
+
+/**
+ * Searches the change log. The changes of a service include the deployments to its machines. A search can read the
+ * whole log, so it is repeated only when there is a new change.
+ * @param version triggers an earlier check for new changes
+ */
+function useChanges(selection: Readonly<Record<string, string>>, limit: number, version?: unknown): Live<ChangesJson> {
+  const query = { ...selection, deployments: selection.service ? 'true' : '', dc: datacenter.value }
+  const newest = useData<ChangesJson>(
+    withQuery('/v1/changes', { ...query, since: '1m', until: '', limit: '1' }),
+    version,
+    refreshMs,
+  )
+  return useData<ChangesJson>(
+    newest.state === 'loading' ? undefined : withQuery('/v1/changes', { ...query, limit: String(limit) }),
+    newest.state === 'ready' ? [newest.data.Changes[0]?.Time, ...newest.data.Unresponsive].join() : newest.state,
+  )
+}
+
 /** The last day's changes of a service or a node, newest first. They are loaded again when `subject` changes. */
 export function Changes({
   kind,
@@ -26,9 +46,7 @@ export function Changes({
   readonly name: string
   readonly subject: Live<unknown>
 }) {
-  const path = withQuery('/v1/changes', { [kind]: name, since: '24h', limit: '20', dc: datacenter.value })
-  const version = subject.state === 'ready' ? subject.index : subject.state
-  const response = useData<ChangesJson>(subject.state === 'loading' ? undefined : path, version)
+  const response = useChanges({ [kind]: name, since: '24h' }, 20, subject)
   if (response.state === 'loading') return null
   return (
     <section aria-labelledby="changes">
@@ -45,21 +63,9 @@ export function Changes({
   )
 }
 
-const refreshMs = 5000
-
 /** The changes of the datacenter, newest first. */
 export function ChangesPage() {
-  const selection = Object.fromEntries(Object.keys(words.filters).map(name => [name, queryParam(name)]))
-  const path = withQuery('/v1/changes', { ...selection, limit: '200', dc: datacenter.value })
-  // A search can read the whole log, so it is repeated only when there is a new change.
-  const newest = useData<ChangesJson>(
-    withQuery('/v1/changes', { ...selection, since: '1m', until: '', limit: '1', dc: datacenter.value }),
-    '',
-    refreshMs,
-  )
-  const version =
-    newest.state === 'ready' ? [newest.data.Changes[0]?.Time, ...newest.data.Unresponsive].join() : newest.state
-  const response = useData<ChangesJson>(newest.state === 'loading' ? undefined : path, version)
+  const response = useChanges(Object.fromEntries(Object.keys(words.filters).map(name => [name, queryParam(name)])), 200)
   return (
     <>
       <h1>{texts.menu.changes}</h1>

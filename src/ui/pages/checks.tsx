@@ -1,9 +1,8 @@
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
-import { useLive } from '../live/live.js'
 import { stateOf, StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
-import { useData } from '../components/use-data.js'
+import { agentRefreshMs, useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { AgentService, CheckJson, StatusChangeJson } from '../types.js'
 
@@ -34,7 +33,7 @@ export function Checks({
 
 /** Lists the advisory checks of a service, or of the whole node. Only the node's agent has them. */
 export function AdvisoryChecks({ node, serviceId }: { readonly node: string; readonly serviceId?: string }) {
-  const live = useLive<readonly CheckJson[]>(withQuery('/v1/agent/advisory-checks', { node }))
+  const live = useData<readonly CheckJson[]>(withQuery('/v1/agent/advisory-checks', { node }), '', agentRefreshMs)
   const all = live.state === 'ready' ? live.data : []
   const checks = all.filter(({ ServiceID }) => serviceId === undefined || ServiceID === serviceId)
   return checks.length === 0 ? null : <Checks checks={checks} highlightedId="" />

@@ -6,7 +6,7 @@ import { Table } from '../components/table.js'
 import { Ago } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentConfigJson, Reload, PendingRestart } from '../types.js'
+import type { AgentConfigJson, ConfigDiagnostic, Reload, PendingRestart } from '../types.js'
 
 const { files: words } = texts
 
@@ -41,18 +41,23 @@ interface PlanResponse {
   }[]
   readonly Settings: readonly string[]
   readonly NeedsRestart: readonly PendingRestart[]
+  readonly Diagnostics: readonly ConfigDiagnostic[]
 }
+
+/** A file that is not watched can change without a reload. */
+const planRefreshMs = 5000
 
 /** Shows what a reload would change. Usually empty when files are watched. */
 export function Plan({ version }: { readonly version: number | undefined }) {
-  const plan = useData<PlanResponse>('/v1/agent/plan', version)
+  const plan = useData<PlanResponse>('/v1/agent/plan', version, planRefreshMs)
   return (
     <LoadedData of={plan}>
       {plan => (
         <>
+          <Diagnostics diagnostics={plan.Diagnostics} />
           {plan.Changes.length + plan.Settings.length === 0 ? (
             <Empty title={words.planNothing}>
-              <p>{words.planNothingDetail}</p>
+              {plan.Diagnostics.length + plan.NeedsRestart.length === 0 && <p>{words.planMatches}</p>}
             </Empty>
           ) : (
             <section aria-labelledby="plan">
@@ -75,6 +80,26 @@ export function Plan({ version }: { readonly version: number | undefined }) {
         </>
       )}
     </LoadedData>
+  )
+}
+
+const maxDiagnostics = 20
+
+/** The errors and warnings that a reload would report, errors first. */
+function Diagnostics({ diagnostics }: { readonly diagnostics: readonly ConfigDiagnostic[] }) {
+  if (diagnostics.length === 0) return null
+  const errors = diagnostics.filter(({ Severity }) => Severity === 'error')
+  const sorted = [...errors, ...diagnostics.filter(({ Severity }) => Severity !== 'error')]
+  return (
+    <div class={errors.length > 0 ? 'notice refused' : 'notice'}>
+      <strong>{errors.length > 0 ? words.planInvalid : words.planWarnings}</strong>
+      {sorted.slice(0, maxDiagnostics).map(({ File, Line, Message }, at) => (
+        <p key={at}>
+          {File !== undefined && <OriginLink origin={Line === undefined ? File : `${File}:${Line}`} />} {Message}
+        </p>
+      ))}
+      {sorted.length > maxDiagnostics && <p>{words.moreDiagnostics(sorted.length - maxDiagnostics)}</p>}
+    </div>
   )
 }
 

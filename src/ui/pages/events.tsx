@@ -58,10 +58,11 @@ function Fire() {
       class="filters"
       onSubmit={event => {
         event.preventDefault()
-        void run(async () => {
+        run(async () => {
           await request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, payload)
-          setName('')
-          setPayload('')
+          // Text that was typed in the meantime stays.
+          setName(now => (now === name ? '' : now))
+          setPayload(now => (now === payload ? '' : now))
         })
       }}
     >

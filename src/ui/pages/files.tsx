@@ -3,7 +3,9 @@ import { withQuery } from '../api.js'
 import { route, queryParam, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
+import { matches, Search } from '../components/search.js'
 import { useData } from '../components/use-data.js'
+import { visit } from '../navigation.js'
 import { texts } from '../texts.js'
 import type { ConfigFile, AgentConfigJson, AgentSelfJson, ConfigDiagnostic } from '../types.js'
 import { Plan, Reloads, Settings } from './configuration.js'
@@ -51,14 +53,23 @@ export function Files() {
 }
 
 function FileList({ config: { Files: files, Paths: paths } }: { readonly config: AgentConfigJson }) {
-  const broken = files.filter(({ Diagnostics }) => Diagnostics.length > 0)
-  const sorted = [...broken, ...files.filter(({ Diagnostics }) => Diagnostics.length === 0)]
+  const search = queryParam('q')
+  const requested = queryParam('file')
+  const found = files.filter(({ Path }) => matches(search, Path))
+  const broken = found.filter(({ Diagnostics }) => Diagnostics.length > 0)
+  const sorted = [...broken, ...found.filter(({ Diagnostics }) => Diagnostics.length === 0)]
   const selected =
-    files.find(({ Path }) => Path === queryParam('file'))
-    ?? broken.find(({ State }) => State !== 'applied')
-    ?? broken[0]
-    ?? files[0]
-  if (selected === undefined) {
+    requested === ''
+      ? (broken.find(({ State }) => State !== 'applied') ?? sorted[0])
+      : files.find(({ Path }) => Path === requested)
+  const list = useRef<HTMLUListElement>(null)
+  const text = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' })
+    // In a narrow window, the text is below the list.
+    if (requested !== '' && list.current?.offsetLeft === text.current?.offsetLeft) text.current?.scrollIntoView()
+  }, [visit.value])
+  if (files.length === 0 && requested === '') {
     return (
       <Empty title={words.none}>
         <p>{paths.length === 0 ? words.noneDetail : words.noneIn(paths.join(', '))}</p>
@@ -66,29 +77,48 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
     )
   }
   return (
-    <div class="beside">
-      <ul class="plain files">
-        {sorted.map(file => (
-          <li key={file.Path}>
-            <a
-              href={linkTo(['files'], { file: file.Path })}
-              aria-current={file === selected ? 'true' : undefined}
-              data-row
-            >
-              <code>{nameOf(file.Path)}</code>
-              <span class={stateClass(file)}>
-                {file.Diagnostics.length > 0
-                  ? words.findings(...counts(file.Diagnostics))
-                  : file.Services + file.Checks > 0
-                    ? words.declares(file.Services, file.Checks)
-                    : words.declaresNothing}
-              </span>
-            </a>
-          </li>
-        ))}
-      </ul>
-      <FileText file={selected} />
-    </div>
+    <>
+      <div class="filters">
+        <Search label={words.search} />
+      </div>
+      <div class="beside">
+        <ul ref={list} class="plain files">
+          {sorted.length === 0 && <li class="faint">{words.noMatch}</li>}
+          {sorted.map(file => (
+            <FileLink key={file.Path} file={file} isSelected={file === selected} />
+          ))}
+        </ul>
+        <div ref={text}>
+          {selected !== undefined && <FileText file={selected} />}
+          {selected === undefined && requested !== '' && (
+            <Empty title={words.notRead(requested)}>
+              <p>{words.notReadDetail}</p>
+            </Empty>
+          )}
+        </div>
+      </div>
+    </>
+  )
+}
+
+function FileLink({ file, isSelected }: { readonly file: ConfigFile; readonly isSelected: boolean }) {
+  return (
+    <li>
+      <a
+        href={linkTo(['files'], { file: file.Path, q: queryParam('q') })}
+        aria-current={isSelected ? 'true' : undefined}
+        data-row
+      >
+        <code>{nameOf(file.Path)}</code>
+        <span class={stateClass(file)}>
+          {file.Diagnostics.length > 0
+            ? words.findings(...counts(file.Diagnostics))
+            : file.Services + file.Checks > 0
+              ? words.declares(file.Services, file.Checks)
+              : words.declaresNothing}
+        </span>
+      </a>
+    </li>
   )
 }
 
@@ -142,7 +172,7 @@ function Lines({ text, findings }: { readonly text: string; readonly findings: r
   const target = useRef<HTMLLIElement>(null)
   useEffect(() => {
     target.current?.scrollIntoView({ block: 'center' })
-  }, [targetLine, text])
+  }, [targetLine, text, visit.value])
   return (
     <ol class="lines" tabIndex={0} aria-label={words.title}>
       {lines.map((line, at) => {

@@ -1,11 +1,14 @@
 import type { ComponentChildren } from 'preact'
-import { request, withQuery } from '../api.js'
+import { useEffect, useRef } from 'preact/hooks'
+import { ApiError, read, request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
-import { Action } from '../components/action.js'
+import { ConfirmedAction, type Confirmation } from '../components/action.js'
 import { OriginLink } from '../components/origin.js'
 import { stateOf, StatusMark, worst } from '../components/status.js'
-import { useData } from '../components/use-data.js'
+import { agentRefreshMs, useData } from '../components/use-data.js'
+import { endpointOf } from '../instances.js'
+import { visit } from '../navigation.js'
 import { texts } from '../texts.js'
 import type {
   CheckJson,
@@ -14,12 +17,12 @@ import type {
   AgentSelfJson,
   FleetJson,
   NodeDetailsJson,
+  OverrideJson,
   Service,
 } from '../types.js'
 import { AgentReport, hasAgent, ProblemCount } from './agent-report.js'
 import { AdvisoryChecks, Checks, TagChecks } from './checks.js'
 import { Overrides, removesService } from './overrides.js'
-import { useState } from 'preact/hooks'
 import { MaintenanceButton } from './maintenance.js'
 
 const { service: words } = texts
@@ -27,6 +30,11 @@ const { service: words } = texts
 interface InstanceProps {
   readonly instance: InstanceJson
   readonly isOpen: boolean
+  /** Whether the last navigation led to it, so that it scrolls into view. */
+  readonly isLinked: boolean
+  readonly onToggle: () => void
+  /** Called for every click in the row. */
+  readonly onClick: () => void
   /** The state of its node's agent, which is the source of the details: reachable, failed or absent. */
   readonly agent: 'reachable' | 'lost' | 'none'
   /** Of the agents of all instances. */
@@ -37,35 +45,39 @@ interface InstanceProps {
 
 /** A row that expands to an instance's origin, checks and actions. */
 export function InstanceDetails({
-  instance: { Node, Service, Checks: checks },
+  instance,
   isOpen,
+  isLinked,
+  onToggle,
+  onClick,
   agent,
   reports,
   history,
 }: InstanceProps) {
-  const [open, setOpen] = useState(isOpen)
-  const address = Service.Address === '' ? Node.Address : Service.Address
+  const { Node, Service, Checks: checks } = instance
   const reason = checks.find(check => stateOf(check) === 'maintenance')?.Notes
+  const row = useRef<HTMLDetailsElement>(null)
+  useEffect(() => {
+    if (isLinked) row.current?.scrollIntoView()
+  }, [isLinked, visit.value])
   return (
-    <details
-      class="instance"
-      open={open}
-      onToggle={event => {
-        setOpen(event.currentTarget.open)
-      }}
-    >
-      <summary data-row>
+    <details ref={row} class="instance" open={isOpen} onClickCapture={onClick}>
+      <summary
+        data-row
+        onClick={event => {
+          event.preventDefault()
+          onToggle()
+        }}
+      >
         <StatusMark status={worst(checks)} />
         <strong>{Service.ID}</strong>
-        <code>
-          {address}:{Service.Port}
-        </code>
+        <code>{endpointOf(instance)}</code>
         <span>{words.onNode(Node.Node)}</span>
         {reason !== undefined && <span class="faint">{reason}</span>}
         <ProblemCount reports={reports} node={Node.Node} />
         {history}
       </summary>
-      {open && <Contents instance={{ Node, Service, Checks: checks }} agent={agent} reports={reports} />}
+      {isOpen && <Contents instance={instance} agent={agent} reports={reports} />}
     </details>
   )
 }
@@ -75,24 +87,23 @@ function Contents({
   agent,
   reports,
 }: Pick<InstanceProps, 'instance' | 'agent' | 'reports'>) {
-  const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
   const isRemoteDatacenter = datacenter.value !== ''
   const agentService = useData<AgentService>(
-    agent === 'reachable' && !isRemoteDatacenter ? withQuery(path, { node: Node.Node }) : undefined,
+    agent === 'reachable' && !isRemoteDatacenter ? servicePath(Service.ID, Node.Node) : undefined,
     JSON.stringify(Service),
+    agentRefreshMs,
   )
   const selectedCheck = queryParam('check')
   return (
     <>
-      {agentService.state === 'ready' && (
-        <Overrides node={Node.Node} isShown={one => one.ServiceID === Service.ID && !removesService(one)} />
-      )}
+      {agentService.state === 'ready' && <InstanceOverrides service={agentService.data} node={Node.Node} />}
       <dl class="facts">
         {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}
         {!isRemoteDatacenter && (
           <dd>
             {agent === 'none' && <ExternalOrigin node={Node.Node} />}
             {agent === 'lost' && words.byLost}
+            {agentService.state === 'refused' && texts.agentReport.unavailable(agentService.message)}
             {agentService.state === 'ready' && <Origin service={agentService.data} node={Node.Node} />}
           </dd>
         )}
@@ -131,9 +142,18 @@ function Contents({
   )
 }
 
+const servicePath = (id: string, node: string): string =>
+  withQuery(`/v1/agent/service/${encodeURIComponent(id)}`, { node })
+
+function InstanceOverrides({ service, node }: { readonly service: AgentService; readonly node: string }) {
+  const live = useData<readonly OverrideJson[]>(withQuery('/v1/agent/overrides', { node }), service)
+  const all = live.state === 'ready' ? live.data : []
+  return <Overrides overrides={all.filter(one => one.ServiceID === service.ID && !removesService(one))} />
+}
+
 /** Not a link: the file is on a server, which may not be this agent. */
 function ExternalOrigin({ node }: { readonly node: string }) {
-  const details = useData<NodeDetailsJson>(`/v1/internal/ui/node/${encodeURIComponent(node)}`, node)
+  const details = useData<NodeDetailsJson>(`/v1/internal/ui/node/${encodeURIComponent(node)}`, '', agentRefreshMs)
   if (details.state !== 'ready') return null
   const { DeclaredAt } = details.data
   return DeclaredAt === undefined ? <>{words.byCatalog}</> : <code>{DeclaredAt}</code>
@@ -179,6 +199,18 @@ function Origin({ service, node }: { readonly service: AgentService; readonly no
   )
 }
 
+/** The API cannot deregister conditionally, so the definition and its origin are compared immediately before. */
+const confirmDeregistration = ({ ID, Origin: origin, ContentHash }: AgentService, node: string): Confirmation => ({
+  title: words.deregisterConfirm(ID, node),
+  detail: <p>{words.deregisterDetail}</p>,
+  work: async () => {
+    const now = await read<AgentService>(servicePath(ID, node))
+    if (now.Origin !== origin || now.ContentHash !== ContentHash)
+      throw new ApiError(words.changedSince, 409, texts.draft.reviewHint)
+    await request('PUT', withQuery(`/v1/agent/service/deregister/${encodeURIComponent(ID)}`, { node }))
+  },
+})
+
 /** Offers only actions that persist: a service declared in a file would return on the next reload. */
 function Actions({
   service,
@@ -196,11 +228,7 @@ function Actions({
     <div class="buttons">
       <MaintenanceButton path={maintenance} isEnabled={isMaintained} labels={words} />
       {service.Origin === 'api' ? (
-        <Action
-          label={words.deregister}
-          confirmation={{ title: words.deregisterConfirm(service.ID), detail: words.deregisterDetail }}
-          work={() => request('PUT', withQuery(`/v1/agent/service/deregister/${id}`, { node }))}
-        />
+        <ConfirmedAction label={words.deregister} prepare={() => confirmDeregistration(service, node)} />
       ) : (
         <span class="faint">{isContainer(service.Origin) ? words.containerHint : words.fileHint}</span>
       )}

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { request, withQuery } from '../api.js'
-import { Action, Dialog, useAction } from '../components/action.js'
+import { Action, useAction } from '../components/action.js'
+import { Dialog, useDialog } from '../components/dialog.js'
 import { texts } from '../texts.js'
 
 const { service: words } = texts
@@ -14,28 +15,15 @@ interface MaintenanceProps {
 
 /** The button that ends maintenance mode, or prompts for a reason and starts it. */
 export function MaintenanceButton({ path, isEnabled, labels }: MaintenanceProps) {
-  const [isOpen, setOpen] = useState(false)
+  const { subject: endpoint, open, close } = useDialog<string>()
   if (isEnabled)
     return <Action label={labels.maintained} work={() => request('PUT', withQuery(path, { enable: 'false' }))} />
   return (
     <>
-      <button
-        type="button"
-        onClick={() => {
-          setOpen(true)
-        }}
-      >
+      <button type="button" onClick={() => open(path)}>
         {labels.maintain}
       </button>
-      {isOpen && (
-        <ReasonDialog
-          path={path}
-          title={labels.maintain}
-          onClose={() => {
-            setOpen(false)
-          }}
-        />
-      )}
+      {endpoint !== undefined && <ReasonDialog path={endpoint} title={labels.maintain} onClose={close} />}
     </>
   )
 }
@@ -60,7 +48,7 @@ function ReasonDialog({
       <form
         onSubmit={event => {
           event.preventDefault()
-          void run(start)
+          run(start)
         }}
       >
         <p>{words.maintainHint}</p>

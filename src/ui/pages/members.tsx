@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
+import { isOutage } from '../live/outage.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
 import type { MemberJson, AgentSelfJson } from '../types.js'
@@ -86,17 +87,20 @@ function Row({ member, selfConfig, isLeader, isWan, children }: RowProps) {
   const version = build.split(':').findLast(part => part.includes('.'))
   const node = nodeOf(member, isWan)
   const isLocalDatacenter = dc === selfConfig?.Datacenter
+  const isSelf = isLocalDatacenter && node === selfConfig.NodeName
+  // Only a leader records that a member has failed.
+  const isUnknown = isOutage.value && !isSelf && member.Status === 1
   return (
     <tr>
       <td>
         <a href={linkTo(['nodes', node], { dc: isLocalDatacenter ? '' : dc })} data-row>
           {node}
         </a>
-        {isLocalDatacenter && node === selfConfig.NodeName && <span class="tag">{words.thisAgent}</span>}
+        {isSelf && <span class="tag">{words.thisAgent}</span>}
       </td>
       {isWan && <td>{dc}</td>}
       <td class={member.Status === 4 ? 'critical' : ''}>
-        {words.statuses[member.Status]}
+        {isUnknown ? words.unknown : words.statuses[member.Status]}
         {member.Absence && (
           <span class="tag" title={words.absenceHint}>
             {words.absences[member.Absence.Reason]}

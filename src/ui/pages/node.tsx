@@ -1,11 +1,12 @@
 import { withQuery } from '../api.js'
-import { queryParam, datacenter, linkTo } from '../route.js'
+import { linkToInstance } from '../instances.js'
+import { queryParam, datacenter } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
+import type { CheckJson, AgentSelfJson, Node, NodeDetailsJson } from '../types.js'
 import { AgentReport, hasAgent, useReports } from './agent-report.js'
 import { Changes } from './changes.js'
 import { AdvisoryChecks, Checks } from './checks.js'
@@ -19,7 +20,8 @@ export function NodePage({ name }: { readonly name: string }) {
   )
   const self = useLive<AgentSelfJson>('/v1/agent/self')
   const isOwn = self.state === 'ready' && self.data.Config.NodeName === name && datacenter.value === ''
-  const domain = self.state === 'ready' ? self.data.DebugConfig.DNSDomain.replace(/\.$/, '') : 'consul'
+  const domain = self.state === 'ready' ? self.data.DebugConfig.DNSDomain.replace(/\.$/, '') : undefined
+  const datacenterLabel = datacenter.value === '' ? '' : `${datacenter.value}.`
   const gone = (
     <Empty title={words.gone(name)}>
       <p>{words.goneDetail}</p>
@@ -29,18 +31,19 @@ export function NodePage({ name }: { readonly name: string }) {
     <>
       <h1>{name}</h1>
       <LoadedData of={live} notFound={gone}>
-        {({ Node, Address, Origin, DeclaredAt, Services, Checks: checks }) => (
+        {({ DeclaredAt, Services, Checks: checks, ...node }) => (
           <>
             <p>
-              <Copyable text={Address} /> <Copyable text={`${name}.node.${domain}`} />
+              <Copyable text={node.Address} />{' '}
+              {domain !== undefined && <Copyable text={`${name}.node.${datacenterLabel}${domain}`} />}
             </p>
-            {Origin !== undefined && <p>{words.mirrored(Origin)}</p>}
+            {node.Origin !== undefined && <p>{words.mirrored(node.Origin)}</p>}
             {DeclaredAt !== undefined && (
               <p>
                 {texts.service.declaredBy} <code>{DeclaredAt}</code>
               </p>
             )}
-            {hasAgent({ Origin }, checks) && <Agent node={Node} />}
+            {hasAgent(node, checks) && <Agent node={node.Node} />}
             <section aria-labelledby="checks">
               <h2 id="checks">{words.checks}</h2>
               <div class="card">
@@ -52,7 +55,7 @@ export function NodePage({ name }: { readonly name: string }) {
               </div>
               {isOwn && <Maintenance checks={checks} />}
             </section>
-            <NodeServices Services={Services} Checks={checks} />
+            <NodeServices node={node} Services={Services} Checks={checks} />
           </>
         )}
       </LoadedData>
@@ -61,18 +64,22 @@ export function NodePage({ name }: { readonly name: string }) {
   )
 }
 
-function NodeServices({ Services, Checks: checks }: Pick<NodeDetailsJson, 'Services' | 'Checks'>) {
+function NodeServices({
+  node,
+  Services,
+  Checks: checks,
+}: Pick<NodeDetailsJson, 'Services' | 'Checks'> & { readonly node: Node }) {
   return (
     <section aria-labelledby="services">
       <h2 id="services">{words.runs}</h2>
       <ul class="plain">
-        {Services.map(({ ID, Service, Port }) => (
-          <li key={ID}>
-            <a class="row on-node" href={linkTo(['services', Service])} data-row>
-              <StatusMark status={worst(checks.filter(one => ['', ID].includes(one.ServiceID)))} iconOnly />
-              <strong>{ID}</strong>
-              <span>{ID === Service ? '' : Service}</span>
-              <code>{Port}</code>
+        {Services.map(service => (
+          <li key={service.ID}>
+            <a class="row on-node" href={linkToInstance({ Node: node, Service: service })} data-row>
+              <StatusMark status={worst(checks.filter(one => ['', service.ID].includes(one.ServiceID)))} iconOnly />
+              <strong class="wraps">{service.ID}</strong>
+              <span>{service.ID === service.Service ? '' : service.Service}</span>
+              <code>{service.Port}</code>
             </a>
           </li>
         ))}

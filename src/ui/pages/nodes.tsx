@@ -67,7 +67,13 @@ function NodeList({ all, of, reports }: NodeListProps) {
       {found.length === 0 ? (
         <Empty title={words.noMatch} />
       ) : (
-        <Rows items={found} label={words.title} idOf={({ node }) => node.Node}>
+        <Rows
+          items={found}
+          label={words.title}
+          idOf={({ node }) => node.Node}
+          nameOf={({ node }) => node.Node}
+          besideNamePx={224}
+        >
           {row => <Row {...row} />}
         </Rows>
       )}
@@ -109,7 +115,7 @@ function Row({ node: { Node, Address, Services, Checks }, status, problems, isDe
   return (
     <a class="row node" href={linkTo(['nodes', Node])} data-row>
       <StatusMark status={status} iconOnly />
-      <strong>{Node}</strong>
+      <strong class="wraps">{Node}</strong>
       <HealthBar noun="check" count={count} />
       <span class="count">{words.services(Services.length)}</span>
       <code>{Address}</code>

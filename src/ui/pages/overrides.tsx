@@ -1,6 +1,6 @@
-import { withQuery } from '../api.js'
 import { useLive } from '../live/live.js'
 import { clockText } from '../components/time.js'
+import { datacenter } from '../route.js'
 import { texts } from '../texts.js'
 import type { OverrideJson } from '../types.js'
 
@@ -10,17 +10,14 @@ const maxListed = 3
 export const removesService = ({ Kind, Action }: OverrideJson): boolean =>
   Kind === 'service' && Action === 'deregistered'
 
-interface OverridesProps {
-  /** By default, the agent that serves the page. */
-  readonly node?: string
-  readonly isShown?: (override: OverrideJson) => boolean
+/** The overrides on the agent that serves the page. */
+export function useOwnOverrides(): readonly OverrideJson[] {
+  const live = useLive<readonly OverrideJson[]>(datacenter.value === '' ? '/v1/agent/overrides' : undefined)
+  return live.state === 'ready' ? live.data : []
 }
 
-/** A notice for each service or check of a node that differs from its file. */
-export function Overrides({ node = '', isShown = () => true }: OverridesProps) {
-  const live = useLive<readonly OverrideJson[]>(withQuery('/v1/agent/overrides', { node }))
-  const all = live.state === 'ready' ? live.data : []
-  const overrides = all.filter(isShown)
+/** A notice for each service or check that differs from its file. */
+export function Overrides({ overrides }: { readonly overrides: readonly OverrideJson[] }) {
   return (
     <>
       {overrides.slice(0, maxListed).map(({ Kind, ID, Origin, Action, Since }) => (

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
+import { isOutage } from '../live/outage.js'
 import { LoadedData } from '../components/loaded-data.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
@@ -62,7 +63,7 @@ export function Overview() {
           ))}
         </dl>
       )}
-      <NeedsAttention fleet={fleet} hasLeader={leaderAddress !== '' || leader.state !== 'ready'} />
+      <NeedsAttention fleet={fleet} hasLeader={!isOutage.value} />
       <Counts config={config.state === 'ready' ? config.data : undefined} />
       <section aria-labelledby="members">
         <h2 id="members">{overview.members}</h2>

@@ -27,7 +27,7 @@ export interface ProblemSources {
 /** Returns all problems, critical ones first and then by breadth of impact. */
 export function problemsOf({ hasLeader, ofAgent, ofFleet, checks }: ProblemSources): readonly ProblemItem[] {
   const all = [
-    ...(hasLeader || ofAgent.some(({ Code }) => Code === 'no-leader') ? [] : [noLeader()]),
+    ...(hasLeader || ofAgent.some(({ Code }) => ['no-leader', 'no-servers'].includes(Code)) ? [] : [noLeader()]),
     // Denied syncs have a notice of their own, with a command to copy.
     ...ofAgent.filter(({ Code }) => !/^sync-.*denied$/.test(Code)).map(agentProblem),
     ...ofFleet,
@@ -90,7 +90,7 @@ function checkProblem({
     link:
       ServiceName === ''
         ? linkTo(['nodes', Node], { check: CheckID })
-        : linkTo(['services', ServiceName], { check: `${Node}/${CheckID}` }),
+        : linkTo(['services', ServiceName], { instance: `${Node}/${ServiceID}`, check: `${Node}/${CheckID}` }),
   }
 }
 

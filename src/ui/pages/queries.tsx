@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
 import { read, withQuery } from '../api.js'
-import { datacenter, linkTo } from '../route.js'
+import { endpointOf, instanceKey, linkToInstance } from '../instances.js'
+import { datacenter } from '../route.js'
 import { useLive } from '../live/live.js'
 import { useOrigins } from '../live/origins.js'
 import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
-import { OriginLink } from '../components/origin.js'
+import { ServerOrigin } from '../components/origin.js'
 import { texts } from '../texts.js'
 import type { InstanceJson } from '../types.js'
 
@@ -72,10 +73,10 @@ function QueryItem({ query, origin }: { readonly query: Query; readonly origin: 
         {failoverTargets.length > 0 && <span class="faint">{words.failoverTargets(failoverTargets.join(', '))}</span>}
         {origin !== undefined && (
           <span class="faint">
-            {words.declared} <OriginLink origin={origin} />
+            {words.declared} <ServerOrigin origin={origin} />
           </span>
         )}
-        <button type="button" class="since" disabled={isBusy} onClick={() => void run(execute)}>
+        <button type="button" class="since" disabled={isBusy} onClick={() => run(execute)}>
           {words.run}
         </button>
       </div>
@@ -87,12 +88,12 @@ function QueryItem({ query, origin }: { readonly query: Query; readonly origin: 
             {result.Failovers > 0 && `, ${words.failovers(result.Failovers)}`}
           </p>
           <ul class="names-only">
-            {result.Nodes.map(({ Node, Service: found }) => (
-              <li key={`${Node.Node}/${found.ID}`}>
-                <a href={linkTo(['services', found.Service])}>{found.ID}</a>{' '}
-                <code>
-                  {found.Address === '' ? Node.Address : found.Address}:{found.Port}
-                </code>
+            {result.Nodes.map(found => (
+              <li key={instanceKey(found)}>
+                <a href={linkToInstance(found, result.Failovers > 0 ? { dc: result.Datacenter } : {})}>
+                  {found.Service.ID}
+                </a>{' '}
+                <code>{endpointOf(found)}</code>
               </li>
             ))}
           </ul>

@@ -5,10 +5,12 @@ import { useLive, type Live } from '../live/live.js'
 import { LoadedData, Empty, EmptyResult } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
+import { StatusFilter } from '../components/status-filter.js'
 import { HealthBar, healthStates, StatusMark } from '../components/status.js'
 import { texts } from '../texts.js'
 import type { HealthState, ServiceSummary } from '../types.js'
-import { Overrides } from './overrides.js'
+import { InstanceResults, useInstanceSearch } from './instance-results.js'
+import { Overrides, useOwnOverrides } from './overrides.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { services: words } = texts
@@ -29,38 +31,19 @@ export function Services() {
     withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: queryParam('filter') }),
   )
   const denials = useSyncDenials()
+  const overrides = useOwnOverrides()
   return (
     <>
       <h1>{words.title}</h1>
       <SyncDenials denials={denials} />
-      {datacenter.value === '' && <Overrides />}
+      <Overrides overrides={overrides} />
       <div class="filters">
         <Search label={words.search} />
-        <Statuses />
+        <StatusFilter />
         <Expression />
       </div>
       <LoadedData of={live}>{all => <ServiceList all={all} of={live} />}</LoadedData>
     </>
-  )
-}
-
-function Statuses() {
-  const selected = queryParam('status')
-  return (
-    <div class="choices" role="group" aria-label={texts.members.status}>
-      {(['', ...healthStates] as const).map(status => (
-        <button
-          key={status}
-          type="button"
-          aria-pressed={selected === status}
-          onClick={() => {
-            setQueryParam('status', status)
-          }}
-        >
-          {status === '' ? words.all : <StatusMark status={status} />}
-        </button>
-      ))}
-    </div>
   )
 }
 
@@ -92,10 +75,12 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
       sorted.filter(
         one =>
           (status === '' || healthStates.some(state => state === status && hasState(one, state)))
-          && matches(search, one.Name, ...one.Tags, ...one.ExternalSources),
+          && matchesService(search, one),
       ),
     [sorted, search, status],
   )
+  // A service that matches stands for all of its instances.
+  const instances = useInstanceSearch(new Set(all.filter(one => !matchesService(search, one)).map(({ Name }) => Name)))
   // The servers register as the `consul` service; if there is no other, nothing has been declared yet.
   if (all.every(({ Name }) => Name === 'consul') && search === '' && status === '' && queryParam('filter') === '')
     return <FirstService of={of} />
@@ -104,18 +89,30 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
       <p class="sum" role="status">
         {words.shown(found.length, all.length)}
       </p>
-      {found.length === 0 ? (
-        <Empty title={words.noMatch}>
-          <a href={linkTo(['services'])}>{words.reset}</a>
-        </Empty>
-      ) : (
-        <Rows items={found} label={words.title} idOf={one => one.Name}>
+      {found.length > 0 && (
+        <Rows items={found} label={words.title} idOf={one => one.Name} nameOf={one => one.Name} besideNamePx={224}>
           {one => <Row service={one} />}
         </Rows>
       )}
+      <LoadedData of={instances}>
+        {matching =>
+          matching.length > 0 ? (
+            <InstanceResults instances={matching} />
+          ) : (
+            found.length === 0 && (
+              <Empty title={words.noMatch}>
+                <a href={linkTo(['services'])}>{words.reset}</a>
+              </Empty>
+            )
+          )
+        }
+      </LoadedData>
     </>
   )
 }
+
+const matchesService = (search: string, { Name, Tags, ExternalSources }: ServiceSummary): boolean =>
+  matches(search, Name, ...Tags, ...ExternalSources)
 
 const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
   healthStates.indexOf(statusOf(a)) - healthStates.indexOf(statusOf(b))
@@ -130,14 +127,17 @@ function Row({ service }: { readonly service: ServiceSummary }) {
   return (
     <a class="row service" href={linkTo(['services', Name])} data-row>
       <StatusMark status={statusOf(service)} iconOnly />
-      <strong>{Name}</strong>
+      <strong class="wraps">{Name}</strong>
       {Instances ? <HealthBar noun="instance" count={state => Instances[fields[state]]} /> : <span />}
       <span class="count">
         {Instances ? words.healthy(Instances.Healthy, InstanceCount) : words.instances(InstanceCount)}
       </span>
       <span class="tags">
+        {Instances && Instances.Warning > 0 && (
+          <span class="tag warning">{texts.service.inState.warning(Instances.Warning)}</span>
+        )}
         {Instances && Instances.Maintenance > 0 && (
-          <span class="tag strong">{words.inMaintenance(Instances.Maintenance)}</span>
+          <span class="tag strong">{texts.service.inState.maintenance(Instances.Maintenance)}</span>
         )}
         {ExternalSources.map(source => (
           <span key={source} class="tag strong">

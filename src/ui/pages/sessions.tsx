@@ -1,27 +1,20 @@
-import { request, withQuery } from '../api.js'
+import { ApiError, read, request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
-import { Action } from '../components/action.js'
+import { ConfirmedAction, type Confirmation } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { matches, Search } from '../components/search.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
+import type { SessionJson } from '../types.js'
 
 const { sessions: words } = texts
 
-interface Session {
-  readonly ID: string
-  readonly Name: string
-  readonly Node: string
-  readonly TTL: string
-  readonly Behavior: string
-  /** The keys that it has locked. */
-  readonly Keys: readonly string[]
-}
+const listPath = (dc: string): string => withQuery('/v1/internal/ui/sessions', { dc })
 
 /** Lists sessions and the locks that they hold. */
 export function Sessions() {
-  const live = useLive<readonly Session[]>(withQuery('/v1/internal/ui/sessions', { dc: datacenter.value }))
+  const live = useLive<readonly SessionJson[]>(listPath(datacenter.value))
   return (
     <>
       <h1>{words.title}</h1>
@@ -41,7 +34,23 @@ export function Sessions() {
   )
 }
 
-function SessionTable({ sessions }: { readonly sessions: readonly Session[] }) {
+/** The API cannot end a session conditionally, so its keys are compared immediately before. */
+const confirmEnd = ({ ID, Name, Behavior, Keys }: Omit<SessionJson, 'Node' | 'TTL'>, dc: string): Confirmation => ({
+  title: words.endConfirm(Name === '' ? ID : Name),
+  detail: (
+    <>
+      <p>{Keys.length === 0 ? words.endNoKeys : Behavior === 'delete' ? words.endDeletes : words.endReleases}</p>
+      {Keys.length > 0 && <pre tabIndex={0}>{Keys.join('\n')}</pre>}
+    </>
+  ),
+  work: async () => {
+    const now = (await read<readonly SessionJson[]>(listPath(dc))).find(session => session.ID === ID)
+    if (now?.Keys.some(key => !Keys.includes(key))) throw new ApiError(words.hasMoreKeys, 409, texts.draft.reviewHint)
+    await request('PUT', withQuery(`/v1/session/destroy/${ID}`, { dc }))
+  },
+})
+
+function SessionTable({ sessions }: { readonly sessions: readonly SessionJson[] }) {
   return (
     <Table
       label={words.title}
@@ -73,10 +82,9 @@ function SessionTable({ sessions }: { readonly sessions: readonly Session[] }) {
           <td>{TTL}</td>
           <td>{words.behaviors[Behavior] ?? Behavior}</td>
           <td>
-            <Action
+            <ConfirmedAction
               label={words.end}
-              confirmation={{ title: words.endConfirm(Name === '' ? ID : Name), detail: words.endDetail }}
-              work={() => request('PUT', withQuery(`/v1/session/destroy/${ID}`, { dc: datacenter.value }))}
+              prepare={() => confirmEnd({ ID, Name, Behavior, Keys }, datacenter.value)}
             />
           </td>
         </tr>

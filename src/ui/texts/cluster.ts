@@ -80,6 +80,7 @@ export const clusterTexts = {
     roundTrip: 'Round trip',
     roundTripHint: 'from this agent',
     statuses: { 1: 'alive', 2: 'leaving', 3: 'left', 4: 'failed' } as Readonly<Record<number, string>>,
+    unknown: 'unknown',
     absences: { silent: 'no contact', restarting: 'restarting' },
     absenceHint: 'The results of its checks may be outdated.',
     leader: 'leader',

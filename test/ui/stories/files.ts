@@ -34,7 +34,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   await page.goBack()
   // A check that is running as the server closes fails with another error than the later ones.
   await page.getByRole('link', { name: /web3 has 0 of 1 healthy instances on n1.*127\.0\.0\.1/ }).click()
-  await page.getByText('Nothing: no instance passes its checks').first().waitFor()
+  await page.getByText('Not in DNS: no instance passes its checks').first().waitFor()
   await page.getByText('Recent changes').first().click()
   t.match(await page.locator('.history li').allTextContents(), [/critical.*127\.0\.0\.1/, /passing/, /critical/])
   await web.open()

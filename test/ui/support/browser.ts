@@ -19,6 +19,8 @@ export const launchBrowser = (): Promise<Browser> =>
     executablePath: '/usr/bin/chromium',
     // Root can run Chromium only without its sandbox, and containers have little shared memory.
     args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
+    // Users' browsers have this cache.
+    ignoreDefaultArgs: ['--disable-back-forward-cache'],
     timeout: timeoutMs,
   })
 

@@ -1,9 +1,9 @@
-import { request } from '../../api.js'
+import { apiErrorOf, request, ApiError } from '../../api.js'
 import { route, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
-import { Action } from '../../components/action.js'
+import { useAction } from '../../components/action.js'
 import { LoadedData } from '../../components/loaded-data.js'
-import { token, logInWith } from '../../session.js'
+import { endLogin, token } from '../../session.js'
 import { texts } from '../../texts.js'
 import { aclKinds } from './kinds.js'
 import { AclObjects } from './objects.js'
@@ -27,6 +27,7 @@ interface SelfToken {
 /** The ACL page: the current token and, with sufficient permissions, all ACL objects. */
 export function Access() {
   const kind = aclKinds.find(({ tab }) => tab === route.value.path[1])
+  const { failure, run } = useAction()
   const tabs = ['self', ...aclKinds.map(({ tab }) => tab)] as const
   return (
     <>
@@ -43,28 +44,40 @@ export function Access() {
         ))}
       </nav>
       {kind !== undefined ? (
-        <AclObjects key={kind.tab} kind={kind} />
+        <AclObjects key={token.value} kind={kind} />
       ) : token.value === '' ? (
-        <LogIn />
+        <>
+          {failure}
+          <LogIn />
+        </>
       ) : (
-        <CurrentToken />
+        <CurrentToken onLogOut={mayBeFromLogin => run(() => logOut(mayBeFromLogin))} />
       )}
     </>
   )
 }
 
-function CurrentToken() {
+/** Discards the secret at once. A token that a login created has no further use, so it is then deleted. */
+async function logOut(mayBeFromLogin: boolean): Promise<void> {
+  const secret = token.value
+  endLogin()
+  if (!mayBeFromLogin) return
+  await request('POST', '/v1/acl/logout', undefined, { secret }).catch((error: unknown) => {
+    const { message, status } = apiErrorOf(error)
+    // The servers deny this for a token that is gone or that no login created.
+    if (status !== 403) throw new ApiError(message, status, words.logOutIncomplete)
+  })
+}
+
+function CurrentToken({ onLogOut }: { readonly onLogOut: (mayBeFromLogin: boolean) => void }) {
   const self = useLive<SelfToken>('/v1/acl/token/self?expanded=true')
-  const logOut = async (): Promise<void> => {
-    // A token created by a login has no further use, so revoke it.
-    if (self.state === 'ready' && (self.data.AuthMethod ?? '') !== '') await request('POST', '/v1/acl/logout')
-    logInWith('')
-  }
   return (
     <>
       <LoadedData of={self}>{current => <TokenPermissions token={current} />}</LoadedData>
       <div class="buttons">
-        <Action label={words.logOut} work={logOut} />
+        <button type="button" onClick={() => onLogOut(self.state !== 'ready' || self.data.AuthMethod !== undefined)}>
+          {words.logOut}
+        </button>
       </div>
       <RecentDenials />
     </>

@@ -1,30 +1,33 @@
 import { useState } from 'preact/hooks'
-import { read, ApiError, request, withQuery } from '../../api.js'
-import { datacenter, goTo, linkTo } from '../../route.js'
-import { Action, useAction } from '../../components/action.js'
+import { ApiError, request, withQuery } from '../../api.js'
+import { datacenter, linkTo } from '../../route.js'
+import { ConflictNotice } from '../../components/conflict.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
 import { Copyable } from '../../components/copy.js'
-import { OriginLink } from '../../components/origin.js'
-import { useData } from '../../components/use-data.js'
-import { texts } from '../../texts.js'
-import { readField, textIn, formatField, type AclKind, type AclObject, type FieldForm } from './kinds.js'
 import { Editor } from '../../components/editor.js'
+import { ServerOrigin } from '../../components/origin.js'
+import { notYetCreated, useDraft, type Draft, type Fields } from '../../components/use-draft.js'
+import { useLive, type Live } from '../../live/live.js'
+import { texts } from '../../texts.js'
+import { ObjectFacts } from './facts.js'
+import {
+  readField,
+  textIn,
+  titleOf,
+  formatField,
+  versionOf,
+  type AclKind,
+  type AclObject,
+  type FieldForm,
+} from './kinds.js'
+import { RemoveObject } from './remove.js'
 
 const { access: words } = texts
 
 /** Views and edits an ACL object, or creates one if `id` is ''. */
 export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: string }) {
-  const found = useData<AclObject>(
-    id === '' ? undefined : withQuery(`${kind.itemPath}/${encodeURIComponent(id)}`, { dc: datacenter.value }),
-  )
   const [secret, setSecret] = useState('')
-  if (secret !== '') return <NewSecret secret={secret} />
-  if (id === '') return <Fields kind={kind} before={{}} id="" onSecret={setSecret} />
-  return (
-    <LoadedData of={found} notFound={<Empty title={words.gone(id)} />}>
-      {before => <Fields kind={kind} before={before} id={id} onSecret={setSecret} />}
-    </LoadedData>
-  )
+  return secret === '' ? <ObjectForm kind={kind} id={id} onSecret={setSecret} /> : <NewSecret secret={secret} />
 }
 
 /** Shows a new token's secret, which lists never show again. */
@@ -40,81 +43,108 @@ function NewSecret({ secret }: { readonly secret: string }) {
   )
 }
 
-interface FieldsProps {
+const pathOf = ({ itemPath }: AclKind, id: string): string =>
+  withQuery(id === '' ? itemPath : `${itemPath}/${encodeURIComponent(id)}`, { dc: datacenter.value })
+
+function useAclObject(kind: AclKind, id: string): Live<AclObject> {
+  const live = useLive<AclObject>(id === '' ? undefined : pathOf(kind, id))
+  // Like Consul, the API may report a missing object with 403. A token that can read the list was not denied.
+  const isForbidden = live.state === 'refused' && live.status === 403
+  const list = useLive(isForbidden ? withQuery(kind.listPath, { dc: datacenter.value }) : undefined)
+  return id === '' || list.state === 'ready' ? notYetCreated : live
+}
+
+const fieldsOf = ({ fields }: AclKind, object: AclObject): Fields =>
+  Object.fromEntries(Object.entries(fields).map(([name, form]) => [name, formatField(object, name, form)]))
+
+const labelOf = (field: string): string => words.fields[field] ?? field
+
+/** Omits the instructions for typing that follow the name. */
+const shortLabelOf = (field: string): string => labelOf(field).replace(/[,:;].*/, '')
+
+interface ObjectFormProps {
   readonly kind: AclKind
-  readonly before: AclObject
   readonly id: string
   readonly onSecret: (secret: string) => void
 }
 
-function Fields({ kind, before, id, onSecret }: FieldsProps) {
-  const { isBusy, failure, run } = useAction()
-  const [edits, setEdits] = useState<Readonly<Record<string, string>>>({})
-  const origin = textIn(before, 'Origin')
-  const visibleFields = Object.entries(kind.fields).filter(
-    ([name]) => id === '' || kind.createOnly?.includes(name) !== true,
+function ObjectForm({ kind, id, onSecret }: ObjectFormProps) {
+  const isNew = id === ''
+  const live = useAclObject(kind, id)
+  const draft = useDraft(live, object => fieldsOf(kind, object))
+  const stored = live.state === 'ready' ? live.data : undefined
+  const unavailable = !isNew && stored === undefined && (
+    <LoadedData of={live} notFound={<Empty title={words.gone(words.nouns[kind.tab], id)} />}>
+      {() => null}
+    </LoadedData>
   )
-  const path = withQuery(id === '' ? kind.itemPath : `${kind.itemPath}/${encodeURIComponent(id)}`, {
-    dc: datacenter.value,
-  })
-  const save = async (): Promise<void> => {
-    // Fields that were not edited may have changed since the form was opened.
-    const current = id === '' ? before : await read<AclObject>(path)
-    const saved = (await (await request('PUT', path, applyEdits(kind, current, edits))).json()) as AclObject
-    if (id === '' && kind.tab === 'tokens') onSecret(textIn(saved, 'SecretID'))
-    else goTo(['access', kind.tab])
+  if (unavailable && !draft.isChanged) return unavailable
+  const origin = textIn(stored ?? {}, 'Origin')
+  const list = linkTo(['access', kind.tab])
+  const showsSecret = isNew && kind.tab === 'tokens'
+  const write = async (): Promise<Fields> => {
+    const path = withQuery(pathOf(kind, id), { cas: versionOf(stored ?? {}) })
+    const saved = (await (await request('PUT', path, applyEdits(kind, stored ?? {}, draft.edits))).json()) as AclObject
+    if (showsSecret) onSecret(textIn(saved, 'SecretID'))
+    return fieldsOf(kind, saved)
   }
   return (
     <form
       onSubmit={event => {
         event.preventDefault()
-        void run(save)
+        draft.save(write, showsSecret ? undefined : list)
       }}
     >
-      <h2>{id === '' ? words.newTitle[kind.tab] : <code>{id}</code>}</h2>
-      {visibleFields.map(([name, form]) => (
-        <AclField
-          key={name}
-          label={words.fields[name] ?? name}
-          form={form}
-          value={edits[name] ?? formatField(before, name, form)}
-          onInput={text => {
-            setEdits({ ...edits, [name]: text })
-          }}
-        />
-      ))}
-      {failure}
+      <h2>{isNew ? words.newTitle(words.nouns[kind.tab]) : titleOf(kind, stored ?? draft.values)}</h2>
+      {draft.conflict === undefined && unavailable}
+      <ConflictNotice noun={words.nouns[kind.tab]} conflict={draft.conflict} labelOf={shortLabelOf} />
+      {stored !== undefined && <ObjectFacts kind={kind} object={stored} />}
+      <Inputs kind={kind} draft={draft} isNew={isNew} isReadOnly={origin !== '' || (isNew && draft.isSaving)} />
+      {draft.conflict === undefined && draft.failure}
       {origin === '' ? (
         <div class="buttons">
-          <button class="main" disabled={isBusy}>
-            {id === '' ? texts.create : texts.save}
+          <button class="main" disabled={!draft.canSave || (!isNew && stored === undefined)}>
+            {isNew ? texts.create : texts.save}
           </button>
-          {id !== '' && <Remove kind={kind} path={path} name={textIn(before, 'Name') || id} />}
+          {stored && (
+            <RemoveObject kind={kind} object={stored} path={pathOf(kind, id)} onDone={() => draft.leave(list)} />
+          )}
         </div>
       ) : (
         <p>
-          {words.declared} <OriginLink origin={origin} />. {words.declaredDetail}
+          {words.declared} <ServerOrigin origin={origin} />. {words.declaredDetail}
         </p>
       )}
     </form>
   )
 }
 
-function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: string; readonly name: string }) {
+interface InputsProps {
+  readonly kind: AclKind
+  readonly draft: Draft
+  readonly isNew: boolean
+  readonly isReadOnly: boolean
+}
+
+function Inputs({ kind, draft, isNew, isReadOnly }: InputsProps) {
+  const fields = Object.entries(kind.fields).filter(([name]) => isNew || kind.createOnly?.includes(name) !== true)
   return (
-    <Action
-      label={texts.remove}
-      confirmation={{ title: words.removeConfirm(name), detail: words.removeDetail }}
-      work={async () => {
-        await request('DELETE', path)
-        goTo(['access', kind.tab])
-      }}
-    />
+    <>
+      {fields.map(([name, form]) => (
+        <AclField
+          key={name}
+          label={labelOf(name)}
+          form={form}
+          value={draft.values[name] ?? formatField({}, name, form)}
+          onInput={isReadOnly ? undefined : text => draft.edit(name, text)}
+        />
+      ))}
+    </>
   )
 }
 
 /** Returns the object with the form's edits applied. */
-function applyEdits({ fields }: AclKind, before: AclObject, edits: Readonly<Record<string, string>>): AclObject {
+function applyEdits({ fields }: AclKind, before: AclObject, edits: Fields): AclObject {
   const values = Object.entries(fields).flatMap(([name, form]) => {
     // A select's displayed value counts even if the user has not changed it.
     const isChoice = typeof form === 'object' && 'oneOf' in form
@@ -123,7 +153,7 @@ function applyEdits({ fields }: AclKind, before: AclObject, edits: Readonly<Reco
     try {
       return [[name, readField(text, form, before[name])] as const]
     } catch (error) {
-      throw new ApiError(words.badJson(words.fields[name] ?? name), 0, error instanceof Error ? error.message : '')
+      throw new ApiError(words.badJson(labelOf(name)), 0, error instanceof Error ? error.message : '')
     }
   })
   return { ...before, ...Object.fromEntries(values) }
@@ -133,7 +163,8 @@ interface FieldProps {
   readonly label: string
   readonly form: FieldForm
   readonly value: string
-  readonly onInput: (text: string) => void
+  /** Without it, the field is read-only. */
+  readonly onInput: ((text: string) => void) | undefined
 }
 
 function AclField({ label, form, value, onInput }: FieldProps) {
@@ -151,8 +182,9 @@ function AclField({ label, form, value, onInput }: FieldProps) {
       {typeof form === 'object' && 'oneOf' in form ? (
         <select
           value={value}
+          disabled={onInput === undefined}
           onChange={event => {
-            onInput(event.currentTarget.value)
+            onInput?.(event.currentTarget.value)
           }}
         >
           {[...new Set([...form.oneOf, value])].map(word => (
@@ -164,9 +196,10 @@ function AclField({ label, form, value, onInput }: FieldProps) {
           type="text"
           autocomplete="off"
           spellcheck={false}
+          readOnly={onInput === undefined}
           value={value}
           onInput={event => {
-            onInput(event.currentTarget.value)
+            onInput?.(event.currentTarget.value)
           }}
         />
       )}

@@ -83,7 +83,14 @@ export const textIn = (object: AclObject, name: string): string => {
   return typeof value === 'string' ? value : ''
 }
 
-const objectsIn = (value: unknown): readonly AclObject[] => (Array.isArray(value) ? value.filter(isObject) : [])
+export const objectsIn = (value: unknown): readonly AclObject[] => (Array.isArray(value) ? value.filter(isObject) : [])
+
+export const titleOf = ({ titles, id }: AclKind, object: AclObject): string =>
+  [...titles, id].map(name => textIn(object, name)).find(text => text !== '') ?? ''
+
+/** Returns the value of the parameter `cas` that requires the object to be unchanged, or absent if it is empty. */
+export const versionOf = (object: AclObject): string =>
+  textIn(object, 'Hash') || String(typeof object.ModifyIndex === 'number' ? object.ModifyIndex : 0)
 
 /** Formats a field for its input. */
 export function formatField(object: AclObject, name: string, form: FieldForm): string {

@@ -27,9 +27,9 @@ function WithSecret() {
     <form
       onSubmit={event => {
         event.preventDefault()
-        void run(async () => {
+        run(async () => {
           // An operator must be able to log in while the servers have no leader.
-          await request('GET', '/v1/acl/token/self?stale', undefined, secret.trim())
+          await request('GET', '/v1/acl/token/self?stale', undefined, { secret: secret.trim() })
           logInWith(secret.trim())
         })
       }}
@@ -68,7 +68,7 @@ function WithJwt() {
     <form
       onSubmit={event => {
         event.preventDefault()
-        void run(logIn)
+        run(logIn)
       }}
     >
       <label class="field">

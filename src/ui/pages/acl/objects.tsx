@@ -6,7 +6,7 @@ import { Rows } from '../../components/rows.js'
 import { matches, Search } from '../../components/search.js'
 import { texts } from '../../texts.js'
 import { AclForm } from './form.js'
-import { textIn, type AclKind, type AclObject } from './kinds.js'
+import { textIn, titleOf, type AclKind, type AclObject } from './kinds.js'
 
 const { access: words } = texts
 
@@ -35,12 +35,16 @@ function AclList({ kind }: { readonly kind: AclKind }) {
             items={all.filter(one => matches(queryParam('q'), ...textsOf(one)))}
             label={words.tabs[kind.tab]}
             idOf={one => textIn(one, kind.id)}
+            nameOf={one => titleOf(kind, one)}
+            besideNamePx={60}
           >
             {one => {
               const [title, ...more] = textsOf(one)
               return (
                 <a class="row object" href={linkTo(['access', kind.tab], { id: textIn(one, kind.id) })} data-row>
-                  <strong>{title}</strong>
+                  <strong class="wraps" title={title}>
+                    {title}
+                  </strong>
                   <span class="faint">{more.join(' · ')}</span>
                   <code>{textIn(one, 'Origin')}</code>
                 </a>

@@ -1,58 +1,18 @@
-import { useState } from 'preact/hooks'
 import { withQuery } from '../../api.js'
-import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../route.js'
+import { queryParam, datacenter, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { useOrigins } from '../../live/origins.js'
 import { LoadedData, EmptyResult } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
+import { Search } from '../../components/search.js'
 import { texts } from '../../texts.js'
-import { pathOf } from './path.js'
+import type { SessionJson } from '../../types.js'
+import { folderOf, pathOf } from './path.js'
 import { KeyPage } from './key.js'
+import { NewKey } from './new-key.js'
 import { RemoveBelow } from './remove.js'
-import { ValueForm } from './value.js'
-import { writeKey } from './write.js'
 
 const { kv: words } = texts
-
-function NewKey({ prefix }: { readonly prefix: string }) {
-  const [name, setName] = useState(prefix)
-  const [value, setValue] = useState('')
-  const [exists, setExists] = useState(false)
-  return (
-    <>
-      <label class="field">
-        {words.name}
-        <input
-          type="text"
-          spellcheck={false}
-          autocomplete="off"
-          value={name}
-          onInput={event => {
-            setExists(false)
-            setName(event.currentTarget.value)
-          }}
-        />
-      </label>
-      {exists && (
-        <div class="notice" role="alert">
-          <strong>{words.exists}</strong>
-          <p>
-            {words.existsDetail} <a href={linkTo(['kv'], { key: name })}>{name}</a>
-          </p>
-        </div>
-      )}
-      <ValueForm
-        value={value}
-        isChanged={name !== '' && !name.endsWith('/')}
-        onInput={setValue}
-        onSave={async text => {
-          if (await writeKey(name, text, 0)) goTo(['kv'], { key: name })
-          else setExists(true)
-        }}
-      />
-    </>
-  )
-}
 
 /** Browses the KV store as folders separated by `/`. The `at` parameter holds the folder or key prefix. */
 export function KeyValue() {
@@ -65,15 +25,13 @@ export function KeyValue() {
       {key !== '' ? (
         <KeyPage key={key} name={key} />
       ) : queryParam('new') !== '' ? (
-        <NewKey prefix={prefix} />
+        <NewKey key={prefix} prefix={prefix} />
       ) : (
         <Folder prefix={prefix} />
       )}
     </>
   )
 }
-
-const folderOf = (key: string): string => key.slice(0, key.replace(/\/$/, '').lastIndexOf('/') + 1)
 
 function Breadcrumbs({ prefix, entry }: { readonly prefix: string; readonly entry: string }) {
   const folders = prefix.split('/').slice(0, -1)
@@ -85,7 +43,7 @@ function Breadcrumbs({ prefix, entry }: { readonly prefix: string; readonly entr
           {name}
         </a>
       ))}
-      {entry !== '' && <span aria-current="page">{entry.slice(prefix.length)}</span>}
+      {entry !== '' && <span aria-current="page">{entry.slice(prefix.length) || words.folderKey}</span>}
     </nav>
   )
 }
@@ -95,7 +53,9 @@ function Folder({ prefix }: { readonly prefix: string }) {
     withQuery(`/v1/kv/${pathOf(prefix)}?keys`, { separator: '/', dc: datacenter.value }),
   )
   const origins = useOrigins('key', { prefix, separator: '/' })
-  const names = keys.state === 'ready' ? keys.data.filter(name => name !== prefix) : []
+  const sessions = useLive<readonly SessionJson[]>(withQuery('/v1/internal/ui/sessions', { dc: datacenter.value }))
+  const locked = sessions.state === 'ready' ? sessions.data.flatMap(({ Keys }) => Keys) : []
+  const names = keys.state === 'ready' ? keys.data : []
   const nothing =
     prefix === '' ? (
       <EmptyResult of={keys} title={words.none}>
@@ -107,18 +67,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
   return (
     <>
       <div class="filters">
-        <input
-          type="search"
-          class="search"
-          aria-label={words.search}
-          placeholder={words.search}
-          autocomplete="off"
-          spellcheck={false}
-          value={prefix}
-          onInput={event => {
-            setQueryParam('at', event.currentTarget.value)
-          }}
-        />
+        <Search name="at" label={words.search} />
         <a class="button main" href={linkTo(['kv'], { at: prefix, new: '1' })}>
           {words.newKey}
         </a>
@@ -129,8 +78,15 @@ function Folder({ prefix }: { readonly prefix: string }) {
           names.length === 0 ? (
             nothing
           ) : (
-            <Rows items={names} label={words.title} idOf={name => name} heights={[38, 44]}>
-              {name => <Name name={name} prefix={prefix} origin={origins?.get(name)} />}
+            <Rows
+              items={names}
+              label={words.title}
+              idOf={name => name}
+              heights={[38, 44]}
+              nameOf={name => labelOf(name, prefix)}
+              besideNamePx={170}
+            >
+              {name => <Name name={name} prefix={prefix} origin={origins?.get(name)} locked={locked} />}
             </Rows>
           )
         }
@@ -139,22 +95,30 @@ function Folder({ prefix }: { readonly prefix: string }) {
   )
 }
 
+/** A folder can also be a key, which is listed inside that folder. */
+const labelOf = (name: string, prefix: string): string => name.slice(folderOf(prefix).length) || words.folderKey
+
 interface NameProps {
   readonly name: string
   readonly prefix: string
   readonly origin: string | undefined
+  /** All keys that a session holds. */
+  readonly locked: readonly string[]
 }
 
-function Name({ name, prefix, origin }: NameProps) {
-  const isFolder = name.endsWith('/')
-  const start = folderOf(prefix).length
+function Name({ name, prefix, origin, locked }: NameProps) {
+  const isFolder = name.endsWith('/') && name !== prefix
+  const locks = locked.filter(key => (isFolder ? key.startsWith(name) : key === name)).length
   return (
     <a class="row key" href={linkTo(['kv'], isFolder ? { at: name } : { key: name })} data-row>
       <span aria-hidden="true">{isFolder ? '▸' : ''}</span>
-      <span class={isFolder ? 'strong' : ''}>
-        {name.slice(prefix.endsWith('/') ? prefix.length : start)}
+      <span class={isFolder ? 'wraps strong' : 'wraps'}>
+        {labelOf(name, prefix)}
         {isFolder && <span class="unseen"> {words.folder}</span>}
-        {origin !== undefined && <span class="faint"> {words.readOnly(origin)}</span>}
+      </span>
+      <span class="faint">
+        {locks > 0 && <span class="tag strong">{isFolder ? words.locks(locks) : words.locked}</span>}
+        {origin !== undefined && words.readOnly(origin)}
       </span>
     </a>
   )

@@ -1,66 +1,68 @@
-import { useState } from 'preact/hooks'
-import { read, request, withQuery } from '../../api.js'
+import { read, withQuery } from '../../api.js'
 import { datacenter } from '../../route.js'
-import { Dialog, useAction } from '../../components/action.js'
+import { ConfirmedAction, type Confirmation } from '../../components/action.js'
 import { texts } from '../../texts.js'
 import { pathOf } from './path.js'
+import { deleteKeys, type Entry } from './write.js'
 
 const { kv: words } = texts
 
-/** Maximum keys listed in the confirmation dialog. */
-const maxShown = 12
+/** Deletes the version of a key that was current when the dialog opened. */
+export function RemoveKey({ entry, onDone }: { readonly entry: Entry; readonly onDone: () => void }) {
+  const dc = datacenter.value
+  const prepare = (): Confirmation => ({
+    title: words.removeConfirm(entry.Key),
+    detail: (
+      <>
+        <p>{words.removeDetail}</p>
+        {entry.Session !== undefined && <p class="warning">{words.removeLocked}</p>}
+      </>
+    ),
+    work: () => deleteKeys([entry], dc).then(onDone),
+  })
+  return <ConfirmedAction label={texts.remove} prepare={prepare} />
+}
 
-/** Deletes all keys with a prefix, after a confirmation that lists and counts them. */
+/** Deletes the keys that had a prefix when the dialog opened, and that the dialog lists. */
 export function RemoveBelow({ prefix }: { readonly prefix: string }) {
-  const { isBusy, failure, run } = useAction()
-  const [keys, setKeys] = useState<readonly string[]>()
-  const path = withQuery(`/v1/kv/${pathOf(prefix)}`, { dc: datacenter.value })
-  const close = (): void => {
-    setKeys(undefined)
+  const dc = datacenter.value
+  const prepare = async (): Promise<Confirmation> => {
+    const found = await read<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(prefix)}?recurse`, { dc }))
+    // A path that was normalized on its way returns other keys.
+    const entries = found.filter(({ Key }) => Key.startsWith(prefix))
+    const locked = entries.filter(({ Session }) => Session !== undefined).map(({ Key }) => Key)
+    return {
+      title: words.removeAllConfirm(entries.length, prefix),
+      detail: (
+        <>
+          <p>{words.removeDetail}</p>
+          <Names title={words.folders} names={foldersOf(entries, prefix)} />
+          <Names title={words.lockedKeys} names={locked} />
+          <Names title={words.allKeys} names={entries.map(({ Key }) => Key)} />
+        </>
+      ),
+      work: () => deleteKeys(entries, dc),
+    }
   }
-  const openDialog = (): void => {
-    void run(async () => {
-      setKeys(await read<readonly string[]>(withQuery(path, { keys: 'true' })))
-    })
+  return <ConfirmedAction label={words.removeAll} confirmLabel={texts.remove} prepare={prepare} />
+}
+
+/** Returns the folders that the list shows for a prefix, each with the number of its keys. */
+function foldersOf(entries: readonly Entry[], prefix: string): readonly string[] {
+  const counts = new Map<string, number>()
+  for (const { Key } of entries) {
+    const folder = Key.slice(0, Key.indexOf('/', prefix.length) + 1)
+    if (folder !== '') counts.set(folder, (counts.get(folder) ?? 0) + 1)
   }
+  return [...counts].map(([folder, keys]) => `${folder} (${texts.count(keys, 'key')})`)
+}
+
+function Names({ title, names }: { readonly title: string; readonly names: readonly string[] }) {
+  if (names.length === 0) return null
   return (
     <>
-      <button type="button" class="danger" disabled={isBusy} onClick={openDialog}>
-        {words.removeAll}
-      </button>
-      {keys === undefined ? (
-        failure
-      ) : (
-        <Dialog title={words.removeAllConfirm(keys.length, prefix)} onClose={close}>
-          <p>{words.removeAllDetail}</p>
-          <ul class="names-only">
-            {keys.slice(0, maxShown).map(key => (
-              <li key={key}>
-                <code>{key}</code>
-              </li>
-            ))}
-            {keys.length > maxShown && <li>{words.andMore(keys.length - maxShown)}</li>}
-          </ul>
-          {failure}
-          <div class="buttons">
-            <button
-              type="button"
-              class="danger"
-              disabled={isBusy}
-              onClick={() =>
-                void run(() => request('DELETE', withQuery(path, { recurse: 'true' }))).then(
-                  isDone => isDone && close(),
-                )
-              }
-            >
-              {texts.remove}
-            </button>
-            <button type="button" onClick={close}>
-              {texts.cancel}
-            </button>
-          </div>
-        </Dialog>
-      )}
+      <h3>{title}</h3>
+      <pre tabIndex={0}>{names.join('\n')}</pre>
     </>
   )
 }

@@ -1,24 +1,26 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { useAction } from '../../components/action.js'
 import { Editor } from '../../components/editor.js'
 import { languageOf, type Language } from '../../components/highlight.js'
+import type { Draft } from '../../components/use-draft.js'
 import { texts } from '../../texts.js'
 
 const { kv: words } = texts
 
 interface ValueFormProps {
-  readonly value: string
-  readonly isChanged: boolean
-  readonly isSaved?: boolean
-  readonly onInput: (value: string) => void
-  readonly onSave: (value: string) => Promise<void>
+  /** Has the field `Value`. */
+  readonly draft: Draft
+  /** Whether there is something to save. */
+  readonly isComplete: boolean
+  readonly isReadOnly?: boolean
+  readonly onSave: () => void
   readonly children?: ComponentChildren
 }
 
 /** An editor for a key's value, with syntax highlighting. */
-export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, children }: ValueFormProps) {
-  const { isBusy, failure, run } = useAction()
+export function ValueForm({ draft, isComplete, isReadOnly = false, onSave, children }: ValueFormProps) {
+  const { Value: value = '' } = draft.values
+  const onInput = isReadOnly ? undefined : (text: string) => draft.edit('Value', text)
   const [chosen, setChosen] = useState<Language>()
   const language = chosen ?? languageOf(value)
   const syntaxError = language === 'json' && value !== '' ? jsonSyntaxError(value) : undefined
@@ -26,18 +28,18 @@ export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, 
     <form
       onSubmit={event => {
         event.preventDefault()
-        void run(() => onSave(value))
+        onSave()
       }}
     >
       <Editor label={words.value} value={value} language={language} onInput={onInput} />
       {syntaxError !== undefined && <p class="warning">{words.badJson(syntaxError)}</p>}
-      {failure}
+      {draft.conflict === undefined && draft.failure}
       <div class="buttons">
-        <button class="main" disabled={isBusy || !isChanged}>
+        <button class="main" disabled={!draft.canSave || !isComplete}>
           {texts.save}
         </button>
         <span role="status" class="passing">
-          {isSaved && words.saved}
+          {draft.isSaved && words.saved}
         </span>
         <label class="end">
           {words.language}{' '}

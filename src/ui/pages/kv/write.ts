@@ -1,6 +1,15 @@
-import { ApiError, request, withQuery } from '../../api.js'
-import { datacenter } from '../../route.js'
-import { pathOf } from './path.js'
+import { ApiError, apiErrorOf, request, withQuery } from '../../api.js'
+import { texts } from '../../texts.js'
+import { isNormalizedAway, pathOf } from './path.js'
+
+const { kv: words } = texts
+
+export interface Entry {
+  readonly Key: string
+  readonly Value: string | null
+  readonly ModifyIndex: number
+  readonly Session?: string
+}
 
 /** Decodes a base64 value from the API. Returns undefined if it is not valid UTF-8. */
 export function textOf(value: string | null): string | undefined {
@@ -12,28 +21,81 @@ export function textOf(value: string | null): string | undefined {
   }
 }
 
+const base64Of = (text: string): string =>
+  btoa(Array.from(new TextEncoder().encode(text), byte => String.fromCharCode(byte)).join(''))
+
 /** Returns the decoded size of a base64 value. */
 export const bytesOf = (value: string | null): number => atob(value ?? '').length
 
-/**
- * Writes a value with check-and-set on `index` (0: the key must not exist), and preserves the key's flags. Returns
- * false if the key has changed and nothing was written.
- * @throws ApiError
- */
-export async function writeKey(name: string, value: string, index: number): Promise<boolean> {
-  const flags = index === 0 ? '0' : await flagsOf(name)
-  if (flags === undefined) return false
-  const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), flags, dc: datacenter.value })
-  return (await (await request('PUT', path, value)).text()).trim() === 'true'
+/** A transaction in which an operation failed, so that none was applied. */
+class RolledBack extends ApiError {
+  /** The index of the operation that failed. */
+  readonly at: number
+
+  constructor({ message, status, hint }: ApiError) {
+    const [first] = (JSON.parse(message) as { Errors: { OpIndex: number; What: string }[] }).Errors
+    super(first?.What ?? message, status, hint)
+    this.at = first?.OpIndex ?? 0
+  }
 }
 
-/** Undefined when the key is gone. Read from the response text, since `JSON.parse` would round a 64-bit number. */
-async function flagsOf(name: string): Promise<string | undefined> {
+/**
+ * Runs a transaction. Operations and results are JSON text, because a JavaScript number would round 64-bit flags.
+ * @throws ApiError
+ */
+async function transact(operations: readonly string[], dc: string): Promise<string> {
+  const body = `[${operations.map(operation => `{"KV":${operation}}`).join()}]`
   try {
-    const response = await request('GET', withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
-    return /[{,]\s*"Flags":\s*(\d+)/.exec(await response.text())?.[1]
+    return await (await request('PUT', withQuery('/v1/txn', { dc }), body)).text()
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return undefined
-    throw error
+    const isRolledBack = error instanceof ApiError && error.status === 409 && error.message.startsWith('{')
+    throw isRolledBack ? new RolledBack(error) : error
+  }
+}
+
+/**
+ * Writes a value with check-and-set on `index` (0: the key must not exist), and preserves the key's flags.
+ * @throws ApiError, also if the key has changed
+ */
+export async function writeKey(Key: string, value: string, index: number, dc: string): Promise<void> {
+  const current = index === 0 ? '' : await transact([JSON.stringify({ Verb: 'get-or-empty', Key })], dc)
+  const flags = /[{,]\s*"Flags":\s*(\d+)/.exec(current)?.[1] ?? '0'
+  // A browser or a proxy could normalize the path. Other keys avoid a transaction, whose limit allows smaller values.
+  if (isNormalizedAway(Key)) {
+    const fields = JSON.stringify({ Verb: 'cas', Key, Value: base64Of(value), Index: index })
+    await transact([`${fields.slice(0, -1)},"Flags":${flags}}`], dc)
+    return
+  }
+  const response = await request('PUT', withQuery(`/v1/kv/${pathOf(Key)}`, { cas: String(index), flags, dc }), value)
+  if ((await response.text()).trim() !== 'true') throw new ApiError(index === 0 ? words.exists : words.stale, 409, '')
+}
+
+/** The lowest limit of any `consul_version`. */
+const maxOperations = 64
+
+/**
+ * Deletes exactly these entries with check-and-set. They may need several transactions, so it first checks them all.
+ * @throws ApiError that says how many were deleted
+ */
+export async function deleteKeys(entries: readonly Entry[], dc: string): Promise<void> {
+  const batches = Array.from({ length: Math.ceil(entries.length / maxOperations) }, (_, at) =>
+    entries.slice(at * maxOperations, (at + 1) * maxOperations),
+  )
+  const apply = (Verb: string, batch: readonly Entry[]): Promise<string> =>
+    transact(
+      batch.map(({ Key, ModifyIndex }) => JSON.stringify({ Verb, Key, Index: ModifyIndex })),
+      dc,
+    )
+  for (const batch of batches) {
+    await apply('check-index', batch).catch((error: unknown) => {
+      if (!(error instanceof RolledBack)) throw error
+      throw new ApiError(words.changedSince(batch[error.at]?.Key ?? ''), error.status, texts.draft.reviewHint)
+    })
+  }
+  for (const [at, batch] of batches.entries()) {
+    await apply('delete-cas', batch).catch((error: unknown) => {
+      const { message, status, hint } = apiErrorOf(error)
+      throw at === 0 ? error : new ApiError(words.stopped(at * maxOperations, entries.length, message), status, hint)
+    })
   }
 }

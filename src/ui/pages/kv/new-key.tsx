@@ -1,0 +1,41 @@
+import { datacenter, linkTo } from '../../route.js'
+import { notYetCreated, useDraft } from '../../components/use-draft.js'
+import { texts } from '../../texts.js'
+import { ValueForm } from './value.js'
+import { writeKey } from './write.js'
+
+const { kv: words } = texts
+
+export function NewKey({ prefix }: { readonly prefix: string }) {
+  const draft = useDraft(notYetCreated, () => ({}))
+  const { Key: name = prefix, Value: value = '' } = draft.values
+  const create = async () => {
+    await writeKey(name, value, 0, datacenter.value)
+    return draft.values
+  }
+  return (
+    <>
+      <label class="field">
+        {words.name}
+        <input
+          type="text"
+          spellcheck={false}
+          autocomplete="off"
+          readOnly={draft.isSaving}
+          value={name}
+          onInput={event => {
+            draft.edit('Key', event.currentTarget.value)
+          }}
+        />
+      </label>
+      <ValueForm
+        draft={draft}
+        isComplete={name !== '' && !name.endsWith('/')}
+        isReadOnly={draft.isSaving}
+        onSave={() => {
+          draft.save(create, linkTo(['kv'], { key: name }))
+        }}
+      />
+    </>
+  )
+}
