@@ -10,7 +10,9 @@ import {
   deployedAmong,
   expandEnvFlag,
   assertRoleSupported,
+  isOwnLastGood,
   machineInterfaces,
+  sharedLastGood,
   type ConfigFormat,
   type ConfigLoad,
   type LastGoodStore,
@@ -52,10 +54,10 @@ export function readStartConfig(given: ParsedFlags, clock: Clock, log: Logger): 
   let known: () => Iterable<string> = () => []
   const open = (paths: readonly string[], lastGood: LastGoodStore, history = readHistory, withFlags = flags) =>
     new ConfigSource({ ...inputOf(paths, withFlags), lastGood, knownServices: () => known(), history })
-  const attempt = (paths: readonly string[], persistence?: Persistence): LoadAttempt => {
+  const attempt: LoadDeps['attempt'] = (paths, persistence, stored = []) => {
     const registered = persistence?.restore().services.map(({ id }) => id) ?? []
     known = () => registered
-    const bufferedLastGood = new BufferedLastGood(persistence?.lastGood.all() ?? [])
+    const bufferedLastGood = new BufferedLastGood(stored)
     const source = open(paths, bufferedLastGood)
     return { paths, source, bufferedLastGood, load: source.start(), persistence }
   }
@@ -105,22 +107,38 @@ function inputOf(paths: readonly string[], flags: ParsedFlags): Omit<SourceInput
   }
 }
 
+type Stored = ReturnType<LastGoodStore['all']>
+
 interface LoadDeps {
   readonly flags: ParsedFlags
   readonly clock: Clock
   readonly log: Logger
-  readonly attempt: (paths: readonly string[], persistence?: Persistence) => LoadAttempt
+  readonly attempt: (paths: readonly string[], persistence?: Persistence, stored?: Stored) => LoadAttempt
 }
 
-/** Loads the files, with the last valid versions in the data directory if it has any. */
+/**
+ * Loads the files with the last valid versions of each data directory in turn, and skips those whose settings name
+ * another one. If the agent cannot start with its own versions, the search ends, since a later directory has older
+ * settings.
+ */
 function loadPaths(paths: readonly string[], { flags, clock, log, attempt }: LoadDeps): LoadAttempt {
   const first = attempt(paths)
   if (flagIsSet(flags, 'dev')) return first
   const findDataDirs = isClean(first.load) ? usedDataDirs : previousDataDirs
   const dataDirs = findDataDirs(configPaths(flags), first.load, flagValue(flags, 'data-dir'))
-  const attemptIn = (dataDir: string): LoadAttempt =>
-    completeAttempt(first, openDataDir(dataDir, clock, log), persistence => attempt(paths, persistence))
-  return restore(dataDirs, attemptIn) ?? first
+  for (const dataDir of dataDirs) {
+    const persistence = openDataDir(dataDir, clock, log)
+    const isOwn = isOwnLastGood(persistence.lastGood.all(), flags, dataDir)
+    const loadWith: LoadWith = stored => attempt(paths, persistence, stored)
+    const result = isOwn
+      ? withOwnVersions(first, persistence, loadWith)
+      : withSharedVersions(first, persistence, loadWith, dataDir)
+    const { mayStart, settings } = result.load
+    if (mayStart && path.resolve(settings?.dataDir ?? '') === path.resolve(dataDir)) return result
+    void persistence.discard()
+    if (isOwn && !mayStart) return result
+  }
+  return first
 }
 
 const withConsentVariable = (flags: ParsedFlags): ParsedFlags =>
@@ -146,29 +164,30 @@ interface LoadAttempt extends PathsLoad {
   readonly bufferedLastGood: BufferedLastGood
 }
 
+type LoadWith = (stored: Stored) => LoadAttempt
+
 /** Loads the files a second time only if they need the persisted contents. */
-const completeAttempt = (
-  first: LoadAttempt,
-  persistence: Persistence,
-  attempt: (persistence: Persistence) => LoadAttempt,
-): LoadAttempt =>
+const withOwnVersions = (first: LoadAttempt, persistence: Persistence, loadWith: LoadWith): LoadAttempt =>
   isClean(first.load) && !lacksSetup(first.bufferedLastGood, persistence.lastGood)
     ? { ...first, persistence }
-    : attempt(persistence)
+    : loadWith(persistence.lastGood.all())
 
 /**
- * Loads the files with the last valid versions of each directory in turn, and skips those whose settings name
- * another one. A load that cannot start ends the search, since a later directory has older settings.
+ * In the data directory of another configuration, the files must pass as at a first start. Only missing setup files and
+ * empty files then get their last valid versions, because the agent would otherwise start without their settings.
  */
-function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => LoadAttempt): LoadAttempt | undefined {
-  for (const dataDir of dataDirs) {
-    const attempt = attemptIn(dataDir)
-    const { mayStart, settings } = attempt.load
-    if (mayStart && path.resolve(settings?.dataDir ?? '') === path.resolve(dataDir)) return attempt
-    void attempt.persistence?.discard()
-    if (!mayStart) return attempt
-  }
-  return undefined
+function withSharedVersions(
+  first: LoadAttempt,
+  persistence: Persistence,
+  loadWith: LoadWith,
+  dataDir: string,
+): LoadAttempt {
+  // A check in a file may refer to a service that was registered through the API.
+  const fresh = isClean(first.load) ? { ...first, persistence } : loadWith([])
+  if (!fresh.load.mayStart) return fresh
+  const blankFiles = fresh.load.diagnostics.flatMap(({ code, at }) => (isAboutBlankFile(code) ? (at?.file ?? []) : []))
+  if (blankFiles.length === 0 && !lacksSetup(fresh.bufferedLastGood, persistence.lastGood)) return fresh
+  return loadWith(sharedLastGood(persistence.lastGood.all(), blankFiles, dataDir))
 }
 
 export class ConfigRejectedError extends MusterError {
@@ -197,11 +216,11 @@ class BufferedLastGood implements LastGoodStore {
   #buffered: Map<string, string | undefined> | undefined
   #store: LastGoodStore | undefined
 
-  constructor(persisted: ReturnType<LastGoodStore['all']>) {
+  constructor(persisted: Stored) {
     this.#buffered = new Map(persisted.map(({ path, text }) => [path, text]))
   }
 
-  all(): ReturnType<LastGoodStore['all']> {
+  all(): Stored {
     return (
       this.#store?.all()
       ?? [...(this.#buffered ?? [])].flatMap(([path, text]) => (text === undefined ? [] : { path, text }))

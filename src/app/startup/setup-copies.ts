@@ -4,7 +4,7 @@ import {
   copiesDirectory,
   copyPath,
   previousSettingsKey,
-  readPreviousSettings,
+  recordAmong,
   setupFilesIn,
   type LastGoodStore,
 } from '../../config/index.js'
@@ -14,8 +14,7 @@ import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 
-const recordIn = (store: LastGoodStore) =>
-  readPreviousSettings(new Map(store.all().map(({ path: file, text }) => [file, text])), [], undefined)
+const recordIn = (store: LastGoodStore) => recordAmong(store.all())
 
 /** Whether `persisted` has a setup, or a setup file, that a load of the current files alone did not find. */
 export function lacksSetup(current: LastGoodStore, persisted: LastGoodStore): boolean {

@@ -16,6 +16,7 @@ import {
 } from './guards.js'
 import { inheritSettings, inheritSetup } from './inherit-settings.js'
 import type { PreviousSettings, Setup } from './previous-settings.js'
+import { ownerPaths } from './record-owner.js'
 import { mergeSettings, resolveSettings, retainedIn } from './resolve-settings.js'
 import type { Resolution, RunningSettings, SettingsState, SetupState } from './settings-state.js'
 import { isDeployedFile, isSetupFile, retainedWarning } from './setup-files.js'
@@ -197,7 +198,8 @@ function recordOf({ choices, resolution }: Proposal, setup: Setup, disk: Disk): 
     chosen?.content.settings === undefined || isFragment(disk, path) ? [] : { path, format, text: chosen.content.text },
   )
   const missing = resolution.missing.map(({ file, text }) => ({ path: file, format: 'json', text }) as const)
-  return { files, exposure: exposureOf(resolution.merged.value), setup, missing }
+  const paths = ownerPaths(disk.process.flags, resolution.live.unvalidated.dataDir)
+  return { files, exposure: exposureOf(resolution.merged.value), setup, missing, paths }
 }
 
 function missingFileNotices(

@@ -21,6 +21,8 @@ export interface PreviousSettings {
   readonly setup?: Setup | undefined
   /** The setup files that were missing. */
   readonly missing?: PreviousSettings['files']
+  /** The config paths of the agent, from `ownerPaths`. Earlier releases did not record them. */
+  readonly paths?: readonly string[] | undefined
 }
 
 /**
@@ -36,13 +38,14 @@ export function readPreviousSettings(
   if (stored.size === 0) return undefined
   const record = stored.get(previousSettingsKey)
   if (record !== undefined) {
-    const { files, exposure, setup, missing } = fieldsOf(tryParseJson(record))
+    const { files, exposure, setup, missing, paths } = fieldsOf(tryParseJson(record))
     if (!Array.isArray(files) || !files.every(isFile)) return undefined
     return {
       files,
       exposure,
       setup: setups.find(one => one === setup),
       missing: Array.isArray(missing) ? missing.filter(isFile) : [],
+      paths: Array.isArray(paths) && paths.every(one => typeof one === 'string') ? paths : undefined,
     }
   }
   const rank = (file: string): number =>
