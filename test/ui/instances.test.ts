@@ -184,5 +184,15 @@ runStories(t, await startBrowser(t), {
     t.equal(await page.evaluate('scrollY'), 0)
     await page.goBack()
     await until('the position is restored', async () => (await page.evaluate('scrollY')) === 5000)
+    await page.evaluate('new Promise(resolve => requestAnimationFrame(() => requestAnimationFrame(resolve)))')
+    t.equal(await page.evaluate('scrollY'), 5000, 'it stays there')
+  },
+
+  'Esc leaves the search box with its text': async (t, site) => {
+    const page = await site.open(t, '#/nodes')
+    await page.getByRole('searchbox').pressSequentially('nowhere')
+    await page.getByText('No node matches').waitFor()
+    await page.keyboard.press('Escape')
+    t.equal(await page.getByRole('searchbox').inputValue(), 'nowhere')
   },
 })

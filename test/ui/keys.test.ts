@@ -194,7 +194,7 @@ runStories(t, await startBrowser(t), {
     }
   },
 
-  'long keys are shown in full, and Esc leaves the search as it is': async (t, site) => {
+  'long keys are shown in full': async (t, site) => {
     const names = ['eu', 'us'].map(
       region => `feature-flags-of-the-checkout-service-in-${region}-production-new-payment`,
     )
@@ -208,8 +208,5 @@ runStories(t, await startBrowser(t), {
       .filter(one => one.scrollWidth > one.clientWidth || one.scrollHeight > one.clientHeight + 1).length`
     await until('no name is cut', async () => (await page.evaluate(cut)) === 0)
     await site.inspect(t, page, 'keys-long')
-    await page.getByRole('searchbox').fill('long/s')
-    await page.keyboard.press('Escape')
-    t.strictSame([await page.getByRole('searchbox').inputValue(), await page.locator('.row').count()], ['long/s', 1])
   },
 })
