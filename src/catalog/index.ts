@@ -85,7 +85,6 @@ export {
   memberWithoutAddress,
   restoreLivenessMarkers,
   reapMember,
-  isServerService,
 } from './commands/cluster/member.js'
 export { discardResultsAfterReboot, rebootedOutput } from './commands/cluster/reboot.js'
 export { applyStatusReport } from './commands/cluster/status-report.js'
@@ -120,3 +119,4 @@ export { plannedChanges } from './changes/planned-changes.js'
 export { syncCause, type EntryCauses } from './changes/sync-cause.js'
 export { awaitedNodesOf, removeAwaitedNode } from './commands/cluster/awaited-nodes.js'
 export type { AwaitedNode } from './members/awaited-node.js'
+export { isServerService } from './server-service.js'

@@ -2,6 +2,7 @@
 import { sameData } from '../lib/data/plain-data.js'
 import { sameName } from '../lib/text/same-name.js'
 import { serfHealthCheckId } from '../model/catalog/health.js'
+import { isServerService } from './server-service.js'
 import type { Tables } from './tables.js'
 import type { Check, Instance, Service } from './types.js'
 
@@ -45,6 +46,8 @@ export function correctionsOf(
   const tags = new Map<string, readonly string[]>()
   const removedServices = new Set<string>()
   for (const service of services.values()) {
+    // The cluster registers this service, so the agent's local state never has it.
+    if (isServerService(service)) continue
     const local = own.tagsOf(service.id)
     if (local === undefined) removedServices.add(service.id)
     else if (!service.enableTagOverride && !sameData(local, service.tags)) tags.set(service.id, local)

@@ -58,6 +58,14 @@ t.test('the local state replaces the stored one of the own instances, until the 
   }
 })
 
+t.test("a server's consul service, which is not in its local state, is still served", async t => {
+  const { catalog, health, local } = await setUp(t)
+  const service = { id: 'consul', name: 'consul', meta: { raft_version: '3' } }
+  await catalog.execute(register({ node: 'own', id: nodeId, address: '127.0.0.1', service }))
+  health.correct({ ...local(), tagsOf: () => undefined })
+  t.strictSame([health.instances('consul').length, health.instances('web').length], [1, 1])
+})
+
 t.test('lists of checks have the local statuses', async t => {
   const { catalog, health, local } = await setUp(t)
   health.correct(local({ status: 'critical', output: 'refused' }))

@@ -4,6 +4,7 @@ import { serfHealthCheckId, silentAgentOutput } from '../../../model/catalog/hea
 import { sameData } from '../../../lib/data/plain-data.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Revision } from '../../../store/index.js'
+import { isServerService } from '../../server-service.js'
 import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
@@ -129,12 +130,6 @@ export const hasRebooted = (existing: MemberRecord | undefined, bootId: string |
 
 const mayReplace = ({ info, replaces = info }: MemberArrival, existing: MemberRecord): boolean =>
   isSameAgent(info, existing.info) || isSameAgent(replaces, existing.info)
-
-/** A meta key that marks the "consul" service of a server. Declared services never have it. */
-const serverMark = 'raft_version'
-
-/** Whether this is the `consul` service that the cluster registered for a server. */
-export const isServerService = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
 
 /** A service that a server declares under this id takes precedence over the generated one. */
 const mayOverwrite = (service: Omit<ServiceData, 'node'>, existing: ServiceData | undefined): boolean =>

@@ -4,7 +4,7 @@ import type { CatalogCommand } from '../../api.js'
 import { withoutRevisions } from '../../fields.js'
 import { aliveKey, assertId } from '../../keys.js'
 import { drafted, type CatalogDraft } from '../draft.js'
-import { isServerService } from './member.js'
+import { isServerService } from '../../server-service.js'
 
 const output = 'Reported in response to a probe; the agent is not in contact with a server'
 
