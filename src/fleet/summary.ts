@@ -50,7 +50,7 @@ function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy },
   return `${Healthy} of ${Total} ${is(Healthy)} healthy; ${FailureTolerance < 0 ? 'that is too few for writes' : margin}.${each.join('')}`
 }
 
-function agentsText({ Agents: { Alive, Failed, Left, Versions }, Filtered }: StatusParts): string {
+function agentsText({ Agents: { Alive, Failed, Left, Versions }, Servers, Filtered }: StatusParts): string {
   if (Alive + Failed === 0) return Filtered ? 'unknown, because the token may not read any node' : 'none'
   const versions = Versions.slice(0, maxVersions).map(
     ({ Version, Count }) => `${Count} ${Count === 1 ? 'runs' : 'run'} ${Version}`,
@@ -58,7 +58,9 @@ function agentsText({ Agents: { Alive, Failed, Left, Versions }, Filtered }: Sta
   if (Versions.length > maxVersions) versions.push('the others run other versions')
   const last = versions.pop()
   const list = last === undefined ? '' : ` ${versions.length > 0 ? `${versions.join(', ')}, and ` : ''}${last}.`
-  return `${Alive} alive${Failed > 0 ? `, ${Failed} failed` : ''}${Left.length > 0 ? `, ${Left.length} left` : ''}.${list}`
+  const others = `${Failed > 0 ? `, ${Failed} failed` : ''}${Left.length > 0 ? `, ${Left.length} left` : ''}`
+  // Recording that an agent has failed is a write.
+  return `${Alive} alive${others}${Servers.FailureTolerance < 0 ? ' when writes stopped' : ''}.${list}`
 }
 
 function filesText({ Agents: { Alive, Failed, Reporting, Differing }, Filtered }: StatusParts): string {
