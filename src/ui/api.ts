@@ -6,6 +6,9 @@ const root = new URL('../'.repeat(Number(document.documentElement.dataset.depth 
 
 export const urlOf = (path: string): string => new URL(path.slice(1), root).href
 
+/** The status of ACL endpoints when ACLs are disabled. */
+export const aclsDisabled = 401
+
 /** A request that was rejected or failed to send. `hint` comes from the agent. */
 export class ApiError extends Error {
   readonly status: number

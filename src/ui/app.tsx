@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { aclsDisabled } from './api.js'
 import { route, setQueryParam, datacenter, linkTo } from './route.js'
 import { KeyboardShortcuts } from './keyboard-shortcuts.js'
 import { disconnection, useLive } from './live/live.js'
@@ -83,13 +84,11 @@ function focusContent(event: Event): void {
   document.getElementById('main')?.focus()
 }
 
-/** The status of ACL endpoints when ACLs are disabled. */
-const aclOff = 401
-
 function Menu({ current }: { readonly current: PageName }) {
   const self = useLive('/v1/acl/token/self')
   // The page with the logout must be available while the agent is not.
-  const hasAcl = token.value !== '' || self.state === 'ready' || (self.state === 'refused' && self.status !== aclOff)
+  const hasAcl =
+    token.value !== '' || self.state === 'ready' || (self.state === 'refused' && self.status !== aclsDisabled)
   const visible = names.filter(name => name !== 'access' || hasAcl)
   const menu = useRef<HTMLElement>(null)
   // The menu overflows in a narrow window, so scroll the current item into view.

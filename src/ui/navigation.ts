@@ -1,7 +1,6 @@
 // Moves through the browser's history: asks before an edit is lost, and restores the scroll position.
 import { batch, signal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
-import { texts } from './texts.js'
 
 /** The time that the user spends on one history entry. */
 interface Visit {
@@ -20,7 +19,8 @@ export const fragment = signal(location.hash)
 export const visit = signal<Visit>({ position: storedPosition() ?? 0 })
 
 const scrollByPosition = new Map<number, number>()
-let hasUnsavedEdit = false
+/** The question to ask before leaving, while that would lose an edit or interrupt an action. */
+let leaveWarning: string | undefined
 
 history.replaceState(visit.peek().position, '')
 // The browser would restore the position before the page has its content.
@@ -33,7 +33,7 @@ addEventListener('popstate', () => {
   const to = known ?? (location.hash === fragment.peek() ? from : from + 1)
   if (known === undefined) history.replaceState(to, '')
   if (to === from) return
-  if (hasUnsavedEdit && !confirm(texts.draft.leave)) {
+  if (leaveWarning !== undefined && !confirm(leaveWarning)) {
     history.go(from - to)
     return
   }
@@ -45,24 +45,25 @@ addEventListener('popstate', () => {
 })
 
 addEventListener('beforeunload', event => {
-  if (hasUnsavedEdit) event.preventDefault()
+  if (leaveWarning !== undefined) event.preventDefault()
 })
 
 /**
- * Makes a navigation or a reload ask first while a form has an unsaved edit. Returns a function that leaves the form
+ * Makes a navigation or a reload ask for confirmation while there is a warning. Returns a function that leaves the page
  * without asking, unless the user has already left it.
  */
-export function useLeaveWarning(isUnsaved: boolean): (link: string) => void {
-  const ofForm = visit.value
+export function useLeaveWarning(warning: string | undefined): (link: string) => void {
+  const ofPage = visit.value
   useLayoutEffect(() => {
-    hasUnsavedEdit = isUnsaved
+    if (warning === undefined) return
+    leaveWarning = warning
     return () => {
-      hasUnsavedEdit = false
+      leaveWarning = undefined
     }
-  }, [isUnsaved])
+  }, [warning])
   return link => {
-    if (visit.peek() !== ofForm) return
-    hasUnsavedEdit = false
+    if (visit.peek() !== ofPage) return
+    leaveWarning = undefined
     location.hash = link
   }
 }

@@ -43,7 +43,9 @@ export const texts = {
     old: (time: string | undefined) =>
       `The data shown is old${time === undefined ? '' : ` (last confirmed at ${time})`}, so nodes and instances may have failed since.`,
   },
+  action: { stop: 'Stop', leave: 'The action is not finished, and what it has done is not undone. Stop it and leave?' },
   draft: {
+    saving: 'Saving…',
     leave: 'Your edit has not been saved. Discard it and leave?',
     changed: (noun: string) => `This ${noun} was changed while you were editing it`,
     deleted: (noun: string) => `This ${noun} was deleted while you were editing it`,

@@ -95,9 +95,9 @@ runStories(t, await startBrowser(t), {
     await end.waitFor({ state: 'detached' })
   },
 
-  'the number of watches does not grow with the open instances': async (t, site) => {
+  'open instances add no watches, and a dialog outlasts the failure of their agent': async (t, site) => {
     const conf = { 'spread.json': { service: { name: 'spread' } } }
-    await Promise.all(['a', 'b', 'c'].map(name => site.addClient(`spread-${name}`, conf)))
+    const clients = await Promise.all(['a', 'b', 'c'].map(name => site.addClient(`spread-${name}`, conf)))
     await untilCount(site, 'spread', 3)
     const page = await site.open(t, '#/services/spread')
     const watched: string[] = []
@@ -114,6 +114,13 @@ runStories(t, await startBrowser(t), {
       watched.filter(path => path.includes('node=')),
       [],
     )
+    const last = page.locator('.instance', { hasText: 'on spread-c' })
+    await last.getByRole('button', { name: 'Start maintenance' }).click()
+    await page.getByLabel('Reason').fill('new disk')
+    await clients[2]?.stop('SIGKILL')
+    await last.getByText('its agent is not responding').waitFor()
+    t.equal(await page.getByLabel('Reason').inputValue(), 'new disk')
+    t.match(await page.locator('.instance > summary').first().textContent(), /^critical.*spread-c/)
   },
 
   'the origin follows a file that takes over, and an outdated dialog deregisters nothing': async (t, site) => {

@@ -1,8 +1,8 @@
-import type { Page } from 'playwright-core'
+import type { Page, Route } from 'playwright-core'
 import t from 'tap'
 import { until } from '../support/until.js'
 import { startBrowser } from './support/browser.js'
-import { follow, holdWrites, runStories, type Site } from './support/site.js'
+import { follow, holdWrites, logIn, runStories, type Site } from './support/site.js'
 
 async function put({ ok }: Site, keys: readonly string[], value = 'v'): Promise<void> {
   for (let at = 0; at < keys.length; at += 64) {
@@ -76,9 +76,47 @@ runStories(t, await startBrowser(t), {
       if (button === 'Delete')
         await until('the page has the edit', async () => (await editor(page).inputValue()) === button)
       await confirm(page)
-      await page.getByText('Nothing was deleted, because edited/z has changed').waitFor()
+      await page.getByText('Nothing was deleted. edited/z has changed').waitFor()
       t.equal((await keysBelow(site, 'edited/')).length, 101)
     }
+  },
+
+  'a long deletion shows its progress, asks before it is left, and can be stopped': async (t, site) => {
+    await put(
+      site,
+      Array.from({ length: 200 }, (_, at) => `big/${at}`),
+    )
+    const page = await site.open(t, '#/kv')
+    await page.getByRole('link', { name: 'big/' }).click()
+    const held: Route[] = []
+    await page.route('**/v1/txn', async route => {
+      if (route.request().postData()?.includes('delete-cas')) held.push(route)
+      else await route.continue()
+    })
+    await click(page, 'Delete all below')
+    await confirm(page)
+    await page.getByText('Deleted 0 of 200 keys').waitFor()
+    await site.inspect(t, page, 'keys-deleting')
+    const dismissed = page.waitForEvent('dialog').then(dialog => dialog.dismiss())
+    await page.evaluate('setTimeout(() => history.back())')
+    await dismissed
+    await click(page, 'Stop')
+    await page.getByRole('dialog').waitFor({ state: 'detached' })
+    await (await until('a deletion is sent', () => held[0])).continue()
+    await page.getByText('The first 64 of 200 keys were deleted. You stopped the deletion.').waitFor()
+    t.equal((await keysBelow(site, 'big/')).length, 136)
+    if (!site.isClient) return
+
+    const Rules = 'key_prefix "big/" { policy = "write" } key "big/99" { policy = "read" }'
+    await site.ok('PUT', '/v1/acl/policy', { Name: 'big', Rules })
+    const { SecretID = '' } = await site.ok('PUT', '/v1/acl/token', { Policies: [{ Name: 'big' }] })
+    await follow(page, '#/access')
+    await click(page, 'Log out')
+    await logIn(page, SecretID)
+    await follow(page, '#/kv?at=big/')
+    await click(page, 'Delete all below')
+    await confirm(page)
+    await page.getByText('Nothing was deleted. Your token may not write big/99.').waitFor()
   },
 
   'a session is not ended if it has acquired a key that the dialog did not show': async (t, site) => {
@@ -196,7 +234,7 @@ runStories(t, await startBrowser(t), {
 
   'long keys are shown in full': async (t, site) => {
     const names = ['eu', 'us'].map(
-      region => `feature-flags-of-the-checkout-service-in-${region}-production-new-payment`,
+      region => `feature_flags_of_the_checkout_service_in_${region}_production_new_payment`,
     )
     await put(
       site,
@@ -208,5 +246,8 @@ runStories(t, await startBrowser(t), {
       .filter(one => one.scrollWidth > one.clientWidth || one.scrollHeight > one.clientHeight + 1).length`
     await until('no name is cut', async () => (await page.evaluate(cut)) === 0)
     await site.inspect(t, page, 'keys-long')
+    await page.getByRole('link', { name: /_eu_/ }).click()
+    await editor(page).waitFor()
+    await site.inspect(t, page, 'key-long')
   },
 })

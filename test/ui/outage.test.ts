@@ -52,6 +52,8 @@ void t.test('without a quorum, every page of the web UI shows the last data and 
       await screenshot(page, `outage-${hash.replaceAll(/\W/g, '')}-${page.viewportSize()?.width}`)
     }
     await page.getByRole('row', { name: /^s2 unknown/ }).waitFor()
+    await page.getByText('4 alive when writes stopped').waitFor()
+    await screenshot(page, `outage-summary-${page.viewportSize()?.width}`)
     t.strictSame(await accessibilityViolations(page), [])
   }
 

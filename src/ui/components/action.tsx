@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { apiErrorOf, type ApiError } from '../api.js'
+import { useLeaveWarning } from '../navigation.js'
 import { texts } from '../texts.js'
 import { Dialog, useDialog } from './dialog.js'
 import { ErrorNotice } from './loaded-data.js'
@@ -45,11 +46,18 @@ export function Action({ label, work }: { readonly label: string; readonly work:
   )
 }
 
+/** For work that takes several requests. */
+export interface Progress {
+  /** Aborted when the dialog closes. */
+  readonly signal: AbortSignal
+  readonly report: (text: string) => void
+}
+
 /** What a dialog shows, and the work that affects exactly that. The work fails if the objects have changed since. */
 export interface Confirmation {
   readonly title: string
   readonly detail: ComponentChildren
-  readonly work: () => Promise<unknown>
+  readonly work: (progress: Progress) => Promise<unknown>
 }
 
 interface ConfirmedActionProps {
@@ -64,6 +72,14 @@ interface ConfirmedActionProps {
 export function ConfirmedAction({ label, confirmLabel = label, prepare }: ConfirmedActionProps) {
   const { isBusy, failure, run, clearFailure } = useAction()
   const { subject: confirmation, open, close } = useDialog<Confirmation>()
+  const [progress, setProgress] = useState<string>()
+  useLeaveWarning(progress === undefined ? undefined : texts.action.leave)
+  const closing = useMemo(() => new AbortController(), [confirmation])
+  useEffect(() => () => closing.abort(), [closing])
+  const confirm = ({ work }: Confirmation): Promise<void> =>
+    work({ signal: closing.signal, report: setProgress })
+      .then(close)
+      .finally(() => setProgress(undefined))
   const cancel = (): void => {
     clearFailure()
     close()
@@ -80,17 +96,13 @@ export function ConfirmedAction({ label, confirmLabel = label, prepare }: Confir
           {confirmation.detail}
           {failure}
           <div class="buttons">
-            <button
-              type="button"
-              class="danger"
-              disabled={isBusy}
-              onClick={() => run(() => confirmation.work().then(close))}
-            >
+            <button type="button" class="danger" disabled={isBusy} onClick={() => run(() => confirm(confirmation))}>
               {confirmLabel}
             </button>
-            <button type="button" disabled={isBusy} onClick={cancel}>
-              {texts.cancel}
+            <button type="button" disabled={isBusy && progress === undefined} onClick={cancel}>
+              {progress === undefined ? texts.cancel : texts.action.stop}
             </button>
+            <span role="status">{progress}</span>
           </div>
         </Dialog>
       )}

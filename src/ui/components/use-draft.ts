@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { isMissing, type Live } from '../live/live.js'
 import { useLeaveWarning } from '../navigation.js'
+import { texts } from '../texts.js'
 import { useAction } from './action.js'
 
 /** The texts of a form's inputs, by name. */
@@ -65,7 +66,7 @@ export function useDraft<Data>(live: Live<Data>, fieldsOf: (data: Data) => Field
   const watched = live.state === 'ready' ? fieldsOf(live.data) : undefined
   const stored = isKnown ? watched : isWatchBehind ? saved.fields : edit?.base
   const isChanged = edit !== undefined && !areEqual(edit.fields, stored ?? {})
-  const leave = useLeaveWarning(isChanged)
+  const leave = useLeaveWarning(isChanged ? texts.draft.leave : undefined)
   const resolve = (next: Edit | undefined): void => {
     clearFailure()
     setEdit(next)

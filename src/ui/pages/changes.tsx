@@ -3,6 +3,7 @@ import { withQuery } from '../api.js'
 import { Table } from '../components/table.js'
 import { localTimestamp } from '../components/time.js'
 import { useData } from '../components/use-data.js'
+import { useThrottled } from '../components/use-throttled.js'
 import type { Live } from '../live/live.js'
 import { datacenter, linkTo, queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
@@ -46,7 +47,7 @@ export function Changes({
   readonly name: string
   readonly subject: Live<unknown>
 }) {
-  const response = useChanges({ [kind]: name, since: '24h' }, 20, subject)
+  const response = useChanges({ [kind]: name, since: '24h' }, 20, useThrottled(subject))
   if (response.state === 'loading') return null
   return (
     <section aria-labelledby="changes">

@@ -2,7 +2,7 @@ import { withQuery } from '../api.js'
 import { Copyable } from '../components/copy.js'
 import { worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
-import { endpointOf } from '../instances.js'
+import { useThrottled } from '../components/use-throttled.js'
 import type { Live } from '../live/live.js'
 import { datacenter } from '../route.js'
 import { texts } from '../texts.js'
@@ -40,7 +40,7 @@ interface DnsNamesProps {
 
 /** The DNS names of a service, with this agent's verdict and its current answers. */
 export function DnsNames({ name, instances }: DnsNamesProps) {
-  const version = JSON.stringify(instances.map(one => [endpointOf(one), worst(one.Checks), one.Service.Tags]))
+  const version = useThrottled(instances)
   const withoutDomain = `${name}.service${datacenter.value === '' ? '' : `.${datacenter.value}`}`
   const verdict = useData<DnsVerdictJson>(
     withQuery('/v1/agent/dns/verdict', { name: withoutDomain }),
@@ -94,7 +94,7 @@ function explanations(verdict: DnsVerdictJson, { name, instances }: DnsNamesProp
 
 interface NameProps {
   readonly name: string
-  readonly version: string
+  readonly version: unknown
   readonly hasSrv?: boolean
 }
 

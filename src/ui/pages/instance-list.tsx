@@ -12,7 +12,7 @@ import type { Live } from '../live/live.js'
 import { visit } from '../navigation.js'
 import { datacenter, linkTo, queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
-import type { HealthState, InstanceJson, MemberJson, ServiceSummary } from '../types.js'
+import type { CheckJson, HealthState, InstanceJson, MemberJson, ServiceSummary } from '../types.js'
 import { useReports } from './agent-report.js'
 import { InstanceDetails } from './instance.js'
 
@@ -25,6 +25,9 @@ const pageSize = 50
 
 const filterNames = ['q', 'status', 'tag', 'node']
 
+/** Sorts `web-2` before `web-10`. */
+const natural = new Intl.Collator('en', { numeric: true })
+
 interface InstanceListProps {
   readonly name: string
   readonly instances: readonly InstanceJson[]
@@ -36,9 +39,10 @@ export function InstanceList({ name, instances, members }: InstanceListProps) {
   const reports = useReports({ service: name })
   const history = useHistory(name, instances)
   const filterKey = JSON.stringify(filterNames.map(queryParam))
-  // A row that was clicked is sorted and filtered by the state that it had then, so that it stays under the pointer.
-  const pinned = useMemo(() => new Map<string, HealthState>(), [filterKey])
-  const found = filtered(instances, one => pinned.get(instanceKey(one)) ?? worst(one.Checks))
+  // For each row that was clicked, the state of its maintenance at that time.
+  const pinned = useMemo(() => new Map<string, boolean>(), [filterKey])
+  const byId = useMemo(() => instances.toSorted((a, b) => natural.compare(a.Service.ID, b.Service.ID)), [instances])
+  const found = filtered(byId, one => listedState(one, pinned.get(instanceKey(one))))
   const [limit, setLimit] = useState(pageSize)
   const { open, linked, toggle } = useOpenInstances(instances, found)
   const shown = found.filter((one, at) => at < limit || open.has(instanceKey(one)) || pinned.has(instanceKey(one)))
@@ -65,7 +69,7 @@ export function InstanceList({ name, instances, members }: InstanceListProps) {
             isOpen={open.has(key)}
             isLinked={key === linked}
             onToggle={() => toggle(key)}
-            onClick={() => pinned.set(key, pinned.get(key) ?? worst(instance.Checks))}
+            onClick={() => pinned.set(key, pinned.get(key) ?? instance.Checks.some(isServiceMaintenance))}
             agent={agentOf(instance, members)}
             reports={reports}
             history={<HistoryBar history={history.byInstance.get(key)} />}
@@ -81,6 +85,14 @@ export function InstanceList({ name, instances, members }: InstanceListProps) {
       )}
     </section>
   )
+}
+
+const isServiceMaintenance = ({ CheckID }: CheckJson): boolean => CheckID.startsWith('_service_maintenance:')
+
+/** The state that decides where an instance is listed. A click that starts or ends its maintenance must not move it. */
+function listedState({ Checks }: InstanceJson, wasInMaintenance: boolean | undefined): HealthState {
+  if (wasInMaintenance === undefined) return worst(Checks)
+  return wasInMaintenance ? 'maintenance' : worst(Checks.filter(check => !isServiceMaintenance(check)))
 }
 
 /** Applies the URL's filters, and sorts by state. */

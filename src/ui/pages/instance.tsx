@@ -93,6 +93,9 @@ function Contents({
     JSON.stringify(Service),
     agentRefreshMs,
   )
+  // The actions outlast a failure of the agent, so that an open dialog can report it.
+  const lastKnown = useRef<AgentService | undefined>(undefined)
+  if (agentService.state === 'ready') lastKnown.current = agentService.data
   const selectedCheck = queryParam('check')
   return (
     <>
@@ -112,16 +115,6 @@ function Contents({
           <a href={linkTo(['nodes', Node.Node])}>{Node.Node}</a>
         </dd>
         {hasAgent(Node, checks) && <AgentReport reports={reports} node={Node.Node} />}
-        {(Service.Tags ?? []).length > 0 && <dt>{words.tags}</dt>}
-        {(Service.Tags ?? []).length > 0 && (
-          <dd>
-            {Service.Tags?.map(tag => (
-              <span key={tag} class="tag">
-                {tag}
-              </span>
-            ))}
-          </dd>
-        )}
         <Options service={Service} />
         {Object.entries(Service.Meta ?? {}).map(([name, value]) => (
           <>
@@ -137,7 +130,7 @@ function Contents({
       />
       {agentService.state === 'ready' && <AdvisoryChecks node={Node.Node} serviceId={Service.ID} />}
       {agentService.state === 'ready' && <TagChecks service={agentService.data} />}
-      {agentService.state === 'ready' && <Actions service={agentService.data} node={Node.Node} checks={checks} />}
+      {lastKnown.current && <Actions service={lastKnown.current} node={Node.Node} checks={checks} />}
     </>
   )
 }
@@ -159,9 +152,20 @@ function ExternalOrigin({ node }: { readonly node: string }) {
   return DeclaredAt === undefined ? <>{words.byCatalog}</> : <code>{DeclaredAt}</code>
 }
 
-function Options({ service: { Ports, Priority, Locality } }: { readonly service: Service }) {
+function Options({ service: { Tags, Ports, Priority, Locality } }: { readonly service: Service }) {
+  const tags = Tags ?? []
   return (
     <>
+      {tags.length > 0 && <dt>{words.tags}</dt>}
+      {tags.length > 0 && (
+        <dd>
+          {tags.map(tag => (
+            <span key={tag} class="tag">
+              {tag}
+            </span>
+          ))}
+        </dd>
+      )}
       {Ports !== undefined && <dt>{words.ports}</dt>}
       {Ports !== undefined && (
         <dd>

@@ -28,6 +28,7 @@ export const accessTexts = {
     id: 'ID',
     expires: 'Expires',
     never: 'never',
+    onlyIn: 'Applies only in',
     boundNode: 'Bound to node',
     scopedIdentities: 'Service identities',
     nodeIdentities: 'Node identities',

@@ -1,5 +1,7 @@
 import { count } from './count.js'
 
+const ofKeys = (some: number, all: number): string => `${some.toLocaleString('en')} of ${count(all, 'key')}`
+
 /** The strings for keys, sessions, prepared queries and events. */
 export const dataTexts = {
   kv: {
@@ -41,9 +43,16 @@ export const dataTexts = {
     folders: 'Folders',
     lockedKeys: 'Held by a lock, which another process can then acquire at once',
     allKeys: 'Keys',
-    changedSince: (key: string) => `Nothing was deleted, because ${key} has changed since this dialog opened.`,
-    stopped: (deleted: number, all: number, error: string) =>
-      `The deletion stopped after the first ${deleted.toLocaleString('en')} of ${count(all, 'key')}: ${error}`,
+    progress: {
+      checking: (done: number, all: number) => `Checked ${ofKeys(done, all)}`,
+      deleting: (done: number, all: number) => `Deleted ${ofKeys(done, all)}`,
+    },
+    changedSince: (key: string) => `${key} has changed since this dialog opened.`,
+    notWritable: (key: string) => `Your token may not write ${key}.`,
+    stoppedByUser: 'You stopped the deletion.',
+    nothingDeleted: (error: string) => `Nothing was deleted. ${error}`,
+    partlyDeleted: (done: number, all: number, error: string) =>
+      `The first ${ofKeys(done, all)} were deleted. ${error}`,
   },
   sessions: {
     title: 'Sessions and locks',

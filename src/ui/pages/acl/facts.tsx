@@ -11,7 +11,7 @@ function templatedPolicy(policy: AclObject): string {
   return withScope([textIn(policy, 'TemplateName'), ...variables].join(' '), policy.Datacenters)
 }
 
-/** What the form of an ACL object does not edit: its ID, and some of the grants and limits of a token or a role. */
+/** What the form of an ACL object does not edit: its ID, and some of its grants and limits. */
 export function ObjectFacts({ kind, object }: { readonly kind: AclKind; readonly object: AclObject }) {
   const isToken = kind.tab === 'tokens'
   const expiry = textIn(object, 'ExpirationTime')
@@ -20,6 +20,7 @@ export function ObjectFacts({ kind, object }: { readonly kind: AclKind; readonly
     [isToken ? words.accessor : words.id, [textIn(object, isToken ? 'AccessorID' : 'ID')]],
     [words.expires, isToken ? [expiry === '' ? words.never : new Date(expiry).toLocaleString()] : []],
     [words.jwtMethod, [textIn(object, 'AuthMethod')]],
+    [words.onlyIn, [object.Datacenters ?? []].flat().map(String)],
     [words.boundNode, [textIn(object, 'BoundNode')]],
     [words.scopedIdentities, scoped.map(one => withScope(textIn(one, 'ServiceName'), one.Datacenters))],
     [

@@ -109,6 +109,7 @@ function ObjectForm({ kind, id, onSecret }: ObjectFormProps) {
           {stored && (
             <RemoveObject kind={kind} object={stored} path={pathOf(kind, id)} onDone={() => draft.leave(list)} />
           )}
+          <span role="status">{draft.isSaving && texts.draft.saving}</span>
         </div>
       ) : (
         <p>

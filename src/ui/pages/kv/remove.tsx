@@ -2,8 +2,9 @@ import { read, withQuery } from '../../api.js'
 import { datacenter } from '../../route.js'
 import { ConfirmedAction, type Confirmation } from '../../components/action.js'
 import { texts } from '../../texts.js'
+import { deleteKeys } from './delete-keys.js'
 import { pathOf } from './path.js'
-import { deleteKeys, type Entry } from './write.js'
+import type { Entry } from './write.js'
 
 const { kv: words } = texts
 
@@ -18,7 +19,7 @@ export function RemoveKey({ entry, onDone }: { readonly entry: Entry; readonly o
         {entry.Session !== undefined && <p class="warning">{words.removeLocked}</p>}
       </>
     ),
-    work: () => deleteKeys([entry], dc).then(onDone),
+    work: progress => deleteKeys([entry], dc, progress).then(onDone),
   })
   return <ConfirmedAction label={texts.remove} prepare={prepare} />
 }
@@ -41,7 +42,7 @@ export function RemoveBelow({ prefix }: { readonly prefix: string }) {
           <Names title={words.allKeys} names={entries.map(({ Key }) => Key)} />
         </>
       ),
-      work: () => deleteKeys(entries, dc),
+      work: progress => deleteKeys(entries, dc, progress),
     }
   }
   return <ConfirmedAction label={words.removeAll} confirmLabel={texts.remove} prepare={prepare} />

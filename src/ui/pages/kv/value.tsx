@@ -38,8 +38,8 @@ export function ValueForm({ draft, isComplete, isReadOnly = false, onSave, child
         <button class="main" disabled={!draft.canSave || !isComplete}>
           {texts.save}
         </button>
-        <span role="status" class="passing">
-          {draft.isSaved && words.saved}
+        <span role="status" class={draft.isSaving ? 'faint' : 'passing'}>
+          {draft.isSaving ? texts.draft.saving : draft.isSaved && words.saved}
         </span>
         <label class="end">
           {words.language}{' '}
