@@ -1,6 +1,17 @@
 import { queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
+import type { HealthState } from '../types.js'
 import { healthStates, StatusMark } from './status.js'
+
+/** Returns the items that the query parameter `status` selects, worst first, and otherwise in their given order. */
+export function withSelectedStatus<Item>(
+  items: readonly Item[],
+  stateOf: (item: Item) => HealthState,
+): readonly Item[] {
+  const selected = queryParam('status')
+  const byState = Map.groupBy(items, stateOf)
+  return healthStates.filter(state => selected === '' || state === selected).flatMap(state => byState.get(state) ?? [])
+}
 
 /** Buttons that set the query parameter `status`. */
 export function StatusFilter() {

@@ -41,7 +41,7 @@ export function useData<Data>(path: string | undefined, version: unknown = '', r
       .add(() => read<Data>(target, signal), { signal })
       .then(
         data => {
-          onResult({ state: 'ready', data, index: '', hint: '' }, refreshMs)
+          onResult({ state: 'ready', data, hint: '' }, refreshMs)
         },
         (error: unknown) => {
           const { status, message, hint } = apiErrorOf(error)

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { isMissing, type Live } from '../live/live.js'
 import { useLeaveWarning } from '../navigation.js'
 import { texts } from '../texts.js'
@@ -34,6 +34,7 @@ export interface Draft {
   /** False while the stored object is unknown or in conflict, since a write would then overwrite unseen changes. */
   readonly canSave: boolean
   readonly conflict: Conflict | undefined
+  /** The error of the last save, unless a conflict explains it. */
   readonly failure: ComponentChildren
   readonly edit: (name: string, text: string) => void
   /**
@@ -63,7 +64,8 @@ export function useDraft<Data>(live: Live<Data>, fieldsOf: (data: Data) => Field
   latestEdit.current = edit
   const isWatchBehind = saved?.replaces === live
   const isKnown = !isWatchBehind && (live.state === 'ready' || isMissing(live))
-  const watched = live.state === 'ready' ? fieldsOf(live.data) : undefined
+  // Decoding a large value on each keystroke would be slow.
+  const watched = useMemo(() => (live.state === 'ready' ? fieldsOf(live.data) : undefined), [live])
   const stored = isKnown ? watched : isWatchBehind ? saved.fields : edit?.base
   const isChanged = edit !== undefined && !areEqual(edit.fields, stored ?? {})
   const leave = useLeaveWarning(isChanged ? texts.draft.leave : undefined)
@@ -87,7 +89,7 @@ export function useDraft<Data>(live: Live<Data>, fieldsOf: (data: Data) => Field
           acceptChange: () => resolve({ fields: edit.fields, base: stored }),
         }
       : undefined,
-    failure,
+    failure: hasConflict ? undefined : failure,
     edit: (name, text) => {
       const fields = { ...edit?.fields, [name]: text }
       const isUndone = !isBusy && stored !== undefined && areEqual(fields, stored)

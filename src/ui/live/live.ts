@@ -12,7 +12,7 @@ import { isOutage, readablePath } from './outage.js'
  */
 export type Live<Data> = { readonly filtered?: boolean } & (
   | { readonly state: 'loading' }
-  | { readonly state: 'ready'; readonly data: Data; readonly index: string; readonly hint: string }
+  | { readonly state: 'ready'; readonly data: Data; readonly hint: string }
   | { readonly state: 'refused'; readonly status: number; readonly message: string; readonly hint: string }
 )
 
@@ -174,12 +174,12 @@ function applyEvent(entry: WatchedRequest | undefined, event: ResponseEvent): vo
 }
 
 /** Never throws, so that a bad response affects only its own watch. */
-function responseOf(body: string, { status, index = '', hint = '', ...event }: ResponseEvent): Live<unknown> {
+function responseOf(body: string, { status, hint = '', ...event }: ResponseEvent): Live<unknown> {
   const filtered = event.filtered === true
   const failure = (message: string): Live<never> => ({ state: 'refused', status, message, hint, filtered })
   if (status >= 400) return failure(body.trim())
   try {
-    return { state: 'ready', data: JSON.parse(body) as unknown, index, hint, filtered }
+    return { state: 'ready', data: JSON.parse(body) as unknown, hint, filtered }
   } catch {
     return failure(texts.refused.unexpected(status))
   }

@@ -19,14 +19,24 @@ export function StaleNotice() {
     if (hasNoLeader) lastContactWithLeader(dc).then(setLastConfirmed, () => undefined)
   }, [hasNoLeader, dc])
   const lost = disconnection.value
-  if (lost === undefined && !hasNoLeader) return null
+  if (lost !== undefined) {
+    const since = clockText(lost.since)
+    return (
+      <Notice
+        text={lost.rejection === undefined ? texts.lost.since(since) : texts.lost.rejected(since, lost.rejection)}
+      />
+    )
+  }
+  if (!hasNoLeader) return null
+  const cause = hasNoServer ? texts.outage.noServer : texts.outage.noLeader
+  const time = lastConfirmed === undefined ? undefined : clockText(lastConfirmed)
+  return <Notice text={`${cause} ${texts.outage.old(time)}`} />
+}
+
+function Notice({ text }: { readonly text: string }) {
   return (
     <div class="notice stale-note" role="alert">
-      {lost === undefined
-        ? `${hasNoServer ? texts.outage.noServer : texts.outage.noLeader} ${texts.outage.old(lastConfirmed === undefined ? undefined : clockText(lastConfirmed))}`
-        : lost.rejection === undefined
-          ? texts.lost.since(clockText(lost.since))
-          : texts.lost.rejected(clockText(lost.since), lost.rejection)}
+      {text}
     </div>
   )
 }

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { Empty } from '../components/loaded-data.js'
 import { Search } from '../components/search.js'
-import { StatusFilter } from '../components/status-filter.js'
+import { StatusFilter, withSelectedStatus } from '../components/status-filter.js'
 import { healthStates, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { HistoryBar, HistoryLegend } from '../history/bar.js'
@@ -42,7 +42,7 @@ export function InstanceList({ name, instances, members }: InstanceListProps) {
   // For each row that was clicked, the state of its maintenance at that time.
   const pinned = useMemo(() => new Map<string, boolean>(), [filterKey])
   const byId = useMemo(() => instances.toSorted((a, b) => natural.compare(a.Service.ID, b.Service.ID)), [instances])
-  const found = filtered(byId, one => listedState(one, pinned.get(instanceKey(one))))
+  const found = withSelectedStatus(byId.filter(matchesFilters()), one => listedState(one, pinned.get(instanceKey(one))))
   const [limit, setLimit] = useState(pageSize)
   const { open, linked, toggle } = useOpenInstances(instances, found)
   const shown = found.filter((one, at) => at < limit || open.has(instanceKey(one)) || pinned.has(instanceKey(one)))
@@ -95,21 +95,15 @@ function listedState({ Checks }: InstanceJson, wasInMaintenance: boolean | undef
   return wasInMaintenance ? 'maintenance' : worst(Checks.filter(check => !isServiceMaintenance(check)))
 }
 
-/** Applies the URL's filters, and sorts by state. */
-function filtered(
-  instances: readonly InstanceJson[],
-  stateOf: (instance: InstanceJson) => HealthState,
-): readonly InstanceJson[] {
-  const [search = '', status = '', tag = '', node = ''] = filterNames.map(queryParam)
-  const found = instances.filter(
-    one =>
-      (tag === '' || one.Service.Tags?.includes(tag) === true)
-      && (node === '' || one.Node.Node === node)
-      && matchesInstance(search, one),
-  )
-  return healthStates
-    .filter(state => status === '' || state === status)
-    .flatMap(state => found.filter(one => stateOf(one) === state))
+/** Returns the test for the URL's text, tag and node. */
+function matchesFilters(): (instance: InstanceJson) => boolean {
+  const search = queryParam('q')
+  const tag = queryParam('tag')
+  const node = queryParam('node')
+  return instance =>
+    (tag === '' || instance.Service.Tags?.includes(tag) === true)
+    && (node === '' || instance.Node.Node === node)
+    && matchesInstance(search, instance)
 }
 
 /** Returns the key of the instance that the URL names, directly or by one of its checks. */

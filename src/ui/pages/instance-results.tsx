@@ -1,7 +1,8 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { Rows } from '../components/rows.js'
-import { healthStates, StatusMark, worst } from '../components/status.js'
+import { withSelectedStatus } from '../components/status-filter.js'
+import { StatusMark, worst } from '../components/status.js'
 import { endpointOf, instanceKey, linkToInstance, matchesInstance } from '../instances.js'
 import { useLive, type Live } from '../live/live.js'
 import { datacenter, queryParam } from '../route.js'
@@ -20,16 +21,14 @@ const instancesOf = (node: NodeDetailsJson): readonly InstanceJson[] => {
 /** Finds the instances of these services that match the search and the status in the URL, worst first. */
 export function useInstanceSearch(services: ReadonlySet<string>): Live<readonly InstanceJson[]> {
   const search = queryParam('q').trim()
-  const status = queryParam('status')
   const nodes = useLive<readonly NodeDetailsJson[]>(
     search === '' ? undefined : withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }),
   )
   const all = useMemo(() => (nodes.state === 'ready' ? nodes.data.flatMap(instancesOf) : []), [nodes])
-  if (search === '') return { state: 'ready', data: [], index: '', hint: '' }
+  if (search === '') return { state: 'ready', data: [], hint: '' }
   if (nodes.state !== 'ready') return nodes
   const found = all.filter(one => services.has(one.Service.Service) && matchesInstance(search, one))
-  const states = healthStates.filter(state => status === '' || state === status)
-  return { ...nodes, data: states.flatMap(state => found.filter(({ Checks }) => worst(Checks) === state)) }
+  return { ...nodes, data: withSelectedStatus(found, ({ Checks }) => worst(Checks)) }
 }
 
 export function InstanceResults({ instances }: { readonly instances: readonly InstanceJson[] }) {

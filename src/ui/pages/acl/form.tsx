@@ -100,7 +100,7 @@ function ObjectForm({ kind, id, onSecret }: ObjectFormProps) {
       <ConflictNotice noun={words.nouns[kind.tab]} conflict={draft.conflict} labelOf={shortLabelOf} />
       {stored !== undefined && <ObjectFacts kind={kind} object={stored} />}
       <Inputs kind={kind} draft={draft} isNew={isNew} isReadOnly={origin !== '' || (isNew && draft.isSaving)} />
-      {draft.conflict === undefined && draft.failure}
+      {draft.failure}
       {origin === '' ? (
         <div class="buttons">
           <button class="main" disabled={!draft.canSave || (!isNew && stored === undefined)}>

@@ -70,12 +70,12 @@ function WritableKey({ name, live, draft }: WritableKeyProps) {
     return draft.values
   }
   const remove = entry && <RemoveKey entry={entry} onDone={() => draft.leave(linkTo(['kv'], { at: folderOf(name) }))} />
-  const isBinary = entry !== undefined && textOf(entry.Value) === undefined
+  const showsBinary = entry !== undefined && !draft.isChanged && !draft.isSaved && textOf(entry.Value) === undefined
   return (
     <>
       {live.state === 'refused' && !isMissing(live) && <ErrorNotice {...live} />}
       <ConflictNotice noun={words.noun} conflict={draft.conflict} labelOf={() => words.value} />
-      {isBinary && !draft.isChanged && !draft.isSaved ? (
+      {showsBinary ? (
         <>
           <Empty title={words.binary(bytesOf(entry.Value))}>{words.binaryDetail}</Empty>
           <div class="buttons">{remove}</div>

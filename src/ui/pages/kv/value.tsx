@@ -33,7 +33,7 @@ export function ValueForm({ draft, isComplete, isReadOnly = false, onSave, child
     >
       <Editor label={words.value} value={value} language={language} onInput={onInput} />
       {syntaxError !== undefined && <p class="warning">{words.badJson(syntaxError)}</p>}
-      {draft.conflict === undefined && draft.failure}
+      {draft.failure}
       <div class="buttons">
         <button class="main" disabled={!draft.canSave || !isComplete}>
           {texts.save}
