@@ -9,26 +9,14 @@ import {
 } from '../../checks/schema/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import type { ValueReader } from '../../lib/json/value-readers.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import { metaError } from '../../model/catalog/meta-limits.js'
 import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../model/catalog/name-limits.js'
 import { durationOf } from '../../lib/time/read-duration.js'
+import { anything, boolean, integer, list, map, type Decoder } from '../../lib/json/decoders.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
-import {
-  anything,
-  boolean,
-  decodeObject,
-  duration,
-  fields,
-  integer,
-  list,
-  map,
-  object,
-  string,
-  type FieldRow,
-} from './api-decode.js'
+import { decodeRegistration, duration, fields, text, type FieldRow } from './api-fields.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, isWildcard, serviceId } from './build-service.js'
 import { ProblemCollector, type DefinitionLimits } from './problem.js'
@@ -38,15 +26,15 @@ import { buildTagChecks, possibleTags } from './tag-checks.js'
 import { optionFields, serviceFields, type Weights } from '../../model/catalog/service-fields.js'
 import type { Shape } from '../../model/catalog/shape.js'
 
-const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, ValueReader<unknown>>> = {
-  text: string,
-  target: (value, where) => value === true || string(value, where),
+const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, Decoder<unknown>>> = {
+  text,
+  target: value => value === true || text(value),
   flag: boolean,
   count: integer,
   duration,
-  texts: list(string),
-  textMap: map(string),
-  textsMap: map(list(string)),
+  texts: list(text),
+  textMap: map(text),
+  textsMap: map(list(text)),
   list: list(anything),
   free: map(anything),
 }
@@ -54,16 +42,16 @@ const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, ValueReade
 const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): FieldRow => [
   spellings.join(' '),
   name,
-  value === 'object' ? object(fields(inner.map(rowOf))) : keyReaders[value],
+  value === 'object' ? fields(inner.map(rowOf)) : keyReaders[value],
 ]
 
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
 // applies.
 const commonCheckRows: readonly FieldRow[] = [
-  ['Name', 'name', string],
-  ['Status', 'status', string],
-  ['Notes', 'notes', string],
+  ['Name', 'name', text],
+  ['Status', 'status', text],
+  ['Notes', 'notes', text],
   ...apiKeys.map(rowOf),
   ['ProxyHTTP ProxyGRPC', '', anything],
 ]
@@ -71,23 +59,21 @@ const commonCheckRows: readonly FieldRow[] = [
 /** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` along with `ID`. */
 const checkFields = fields([
   ...commonCheckRows,
-  ['ID', 'id', string],
-  ['CheckID', 'check_id', string],
-  ['ServiceID service_id', 'service_id', string],
-  ['Token', '', string],
+  ['ID', 'id', text],
+  ['CheckID', 'check_id', text],
+  ['ServiceID service_id', 'service_id', text],
+  ['Token', '', text],
 ])
 
 /** A check inside a service body, where the service is implied. */
-const innerCheck = object(
-  fields([...commonCheckRows, ['CheckID', 'id', string], ['ServiceID service_id', '', anything]]),
-)
+const innerCheck = fields([...commonCheckRows, ['CheckID', 'id', text], ['ServiceID service_id', '', anything]])
 
-function readerOf(shape: Shape): ValueReader<unknown> {
+function readerOf(shape: Shape): Decoder<unknown> {
   if (typeof shape === 'string')
-    return { string, number: integer, boolean, strings: list(string), object: map(anything) }[shape]
+    return { string: text, number: integer, boolean, strings: list(text), object: map(anything) }[shape]
   if ('map' in shape) return map(readerOf(shape.map))
   if ('structs' in shape) return list(readerOf({ struct: shape.structs }))
-  return object(fields(Object.entries(shape.struct).map(([key, member]) => [key, key, readerOf(member)])))
+  return fields(Object.entries(shape.struct).map(([key, member]) => [key, key, readerOf(member)]))
 }
 
 /** The only fields that Consul also accepts in the spelling of config files. */
@@ -99,7 +85,7 @@ const serviceBodyFields = fields([
     const name = api === 'Service' ? 'Name' : api
     return [snakeCaseKeys.includes(to) ? `${name} ${to}` : name, to, readerOf(shape)] as const
   }),
-  ['Token', '', string],
+  ['Token', '', text],
   ['Check', 'check', innerCheck],
   ['Checks', 'checks', list(innerCheck)],
   ['TagsFromChecks tags_from_checks', 'tags_from_checks', map(innerCheck)],
@@ -114,7 +100,7 @@ const serviceBodyFields = fields([
  * @throws MusterError 400 with Consul's message
  */
 export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = ''): ServiceDefinition {
-  const decoded = decodeObject(body, serviceBodyFields) as Partial<WrittenService>
+  const decoded = decodeRegistration(body, serviceBodyFields) as Partial<WrittenService>
   if (!isNamed(decoded)) throw invalidDefinition('Missing service name')
   const { name, address, socket_path: socket, port = 0, meta } = decoded
   if (isWildcard(address))
@@ -167,7 +153,9 @@ function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition[
  * @throws MusterError 400 with Consul's message
  */
 export function checkFromApi(body: unknown, limits: DefinitionLimits, token = ''): CheckDefinition {
-  const { check_id: otherId, ...written } = decodeObject(body, checkFields) as WrittenCheck & { check_id?: string }
+  const { check_id: otherId, ...written } = decodeRegistration(body, checkFields) as WrittenCheck & {
+    check_id?: string
+  }
   const { id, name, status } = written
   if (!isNonEmpty(name)) throw invalidDefinition('Missing check name')
   if (!isStatus(status)) throw invalidDefinition('Bad check status', 'passing, warning and critical are allowed')

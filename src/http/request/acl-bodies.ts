@@ -4,49 +4,40 @@ import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest }
 import { policyFields, type PolicyData } from '../../catalog/index.js'
 import type { ConsulVersion } from '../../consul-version.js'
 import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
-import {
-  anything,
-  boolean,
-  decodeBody,
-  integer,
-  list,
-  map,
-  object,
-  string,
-  type DecodedFields,
-  type BodyReader,
-} from './decode.js'
+import { anything, boolean, integer, list, map, string, type Decoder } from '../../lib/json/decoders.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
+import { decodeBody, listOrNull, struct, type DecodedFields } from './decode.js'
 import { readersOf } from './field-readers.js'
-import { decodedAs, decodeFailed, invalidDuration } from './json-body.js'
+import { invalidDuration } from './json-body.js'
 
-export const duration: BodyReader<Duration> = (value, where) => {
+export const duration: Decoder<Duration> = value => {
   if (typeof value === 'number' && Math.abs(value) < 2 ** 63) return milliseconds(value / 1e6)
   const read = typeof value === 'string' ? (value === '' ? milliseconds(0) : parseDuration(value)) : undefined
   if (read !== undefined) return read
-  throw typeof value === 'string' ? invalidDuration(value) : decodeFailed(`${where}: expected a duration, e.g. "1h"`)
+  throw typeof value === 'string' ? invalidDuration(value) : new DecodeError(': expected a duration, e.g. "1h"')
 }
 
 /** Reads a timestamp as epoch milliseconds. */
-const timestamp: BodyReader<number> = (value, where) => {
+const timestamp: Decoder<number> = value => {
   const read = typeof value === 'string' && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN
   if (!Number.isNaN(read)) return read
-  throw decodeFailed(`${where}: parsing time ${JSON.stringify(value)}: write e.g. "2026-12-01T08:00:00Z"`)
+  throw new DecodeError(`: parsing time ${JSON.stringify(value)}: write e.g. "2026-12-01T08:00:00Z"`)
 }
 
-const link = object({ ID: string, Name: string })
+const link = struct({ ID: string, Name: string })
 
 /** Read-only fields, accepted and ignored so that clients can send back an object that they read. */
 const readOnlyFields = { Hash: anything, Origin: anything, CreateIndex: integer, ModifyIndex: integer }
 
 const grants = {
   Policies: list(link),
-  ServiceIdentities: list(object({ ServiceName: string, Datacenters: list(string) })),
-  NodeIdentities: list(object({ NodeName: string, Datacenter: string })),
+  ServiceIdentities: list(struct({ ServiceName: string, Datacenters: list(string) })),
+  NodeIdentities: list(struct({ NodeName: string, Datacenter: string })),
   TemplatedPolicies: list(
-    object({
+    struct({
       TemplateID: string,
       TemplateName: string,
-      TemplateVariables: object({ Name: string }),
+      TemplateVariables: struct({ Name: string }),
       Datacenters: list(string),
     }),
   ),
@@ -60,7 +51,7 @@ const grantsOf = (input: DecodedFields<typeof grants>, consul: ConsulVersion) =>
 
 const linkOf = ({ ID: id = '', Name: name = '' }: { readonly ID?: string; readonly Name?: string }) => ({ id, name })
 
-const token = object({
+const token = struct({
   AccessorID: string,
   SecretID: string,
   Description: string,
@@ -90,7 +81,7 @@ const token = object({
  * @throws MusterError 400
  */
 export function readToken(body: Buffer, consul: ConsulVersion, datacenter: string): TokenRequest {
-  const input = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
+  const input = decodeBody(body, token, 'Bad request: Token decoding failed: ')
   const { ExpirationTTL: ttl, ExpirationTime: at, BoundNode: node = '', BoundDatacenter: nodeDatacenter = '' } = input
   return {
     accessor: input.AccessorID ?? '',
@@ -110,23 +101,23 @@ export function readToken(body: Buffer, consul: ConsulVersion, datacenter: strin
 /** @throws MusterError 400 */
 export const isLocalToken = (body: Buffer): boolean => decodeBody(body, token).Local ?? false
 
-const policy = object({ ...readersOf(policyFields), ...readOnlyFields })
+const policy = struct({ ...readersOf(policyFields), ...readOnlyFields })
 
 /**
  * Parses a policy; `id` is '' if absent.
  * @throws MusterError 400
  */
 export const readPolicy = (body: Buffer): PolicyData =>
-  policyFields.fromApi(decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy)))
+  policyFields.fromApi(decodeBody(body, policy, 'Bad request: Policy decoding failed: '))
 
-const role = object({ ID: string, Name: string, Description: string, ...grants, ...readOnlyFields })
+const role = struct({ ID: string, Name: string, Description: string, ...grants, ...readOnlyFields })
 
 /**
  * Parses a role; `id` is '' if absent.
  * @throws MusterError 400
  */
 export function readRole(body: Buffer, consul: ConsulVersion): RoleRequest {
-  const input = decodedAs('Bad request: Role decoding failed: ', () => decodeBody(body, role))
+  const input = decodeBody(body, role, 'Bad request: Role decoding failed: ')
   return {
     id: input.ID ?? '',
     name: input.Name ?? '',
@@ -135,7 +126,7 @@ export function readRole(body: Buffer, consul: ConsulVersion): RoleRequest {
   }
 }
 
-const authMethod = object({
+const authMethod = struct({
   Name: string,
   Type: string,
   DisplayName: string,
@@ -151,18 +142,18 @@ const authMethod = object({
  * @throws MusterError 400
  */
 export function readAuthMethodBody(body: Buffer): AuthMethodRequest {
-  const input = decodedAs('Bad request: AuthMethod decoding failed: ', () => decodeBody(body, authMethod))
+  const input = decodeBody(body, authMethod, 'Bad request: AuthMethod decoding failed: ')
   return authMethodFromApi(input, input.MaxTokenTTL ?? milliseconds(0))
 }
 
-const bindingRule = object({
+const bindingRule = struct({
   ID: string,
   Description: string,
   AuthMethod: string,
   Selector: string,
   BindType: string,
   BindName: string,
-  BindVars: object({ Name: string }),
+  BindVars: struct({ Name: string }),
   ...readOnlyFields,
 })
 
@@ -171,27 +162,27 @@ const bindingRule = object({
  * @throws MusterError 400
  */
 export const readBindingRule = (body: Buffer): BindingRuleRequest =>
-  bindingRuleFromApi(decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule)))
+  bindingRuleFromApi(decodeBody(body, bindingRule, 'Bad request: BindingRule decoding failed: '))
 
 /**
  * Parses the description from a token clone request.
  * @throws MusterError 400
  */
 export const readCloneDescription = (body: Buffer): string =>
-  decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token)).Description ?? ''
+  decodeBody(body, token, 'Bad request: Token decoding failed: ').Description ?? ''
 
-const login = object({ AuthMethod: string, BearerToken: string, Meta: map(string) })
+const login = struct({ AuthMethod: string, BearerToken: string, Meta: map(string) })
 
 /**
  * Parses a login request.
  * @throws MusterError 400
  */
 export function readLogin(body: Buffer) {
-  const input = decodedAs('Failed to decode request body: ', () => decodeBody(body, login))
+  const input = decodeBody(body, login, 'Failed to decode request body: ')
   return { method: input.AuthMethod ?? '', bearer: input.BearerToken ?? '', meta: input.Meta ?? {} }
 }
 
-const bootstrap = object({ BootstrapSecret: string })
+const bootstrap = struct({ BootstrapSecret: string })
 
 /**
  * Parses the secret for the bootstrap token; '' requests a random one. The body may be empty.
@@ -200,9 +191,9 @@ const bootstrap = object({ BootstrapSecret: string })
 export const readBootstrapSecret = (body: Buffer): string =>
   body.length === 0
     ? ''
-    : (decodedAs('Bad request: Bootstrap decoding failed: ', () => decodeBody(body, bootstrap)).BootstrapSecret ?? '')
+    : (decodeBody(body, bootstrap, 'Bad request: Bootstrap decoding failed: ').BootstrapSecret ?? '')
 
-const legacyToken = object({
+const legacyToken = struct({
   ID: string,
   Name: string,
   Type: string,
@@ -220,7 +211,7 @@ export function readLegacyToken(body: Buffer) {
   return { id: input.ID ?? '', name: input.Name ?? '', type: input.Type ?? '', rules: input.Rules ?? '' }
 }
 
-const permissionChecks = list(object({ Resource: string, Segment: string, Access: string }))
+const permissionChecks = listOrNull(struct({ Resource: string, Segment: string, Access: string }))
 
 /**
  * Parses the permissions that a caller wants checked for its own token.
@@ -233,7 +224,7 @@ export const readPermissionChecks = (body: Buffer): readonly PermissionQuery[] =
     access,
   }))
 
-const templateVariables = object({ Name: string })
+const templateVariables = struct({ Name: string })
 
 /**
  * Parses the name with which to preview a templated policy; '' if absent.

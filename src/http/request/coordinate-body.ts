@@ -1,16 +1,17 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
-import { decodeBody, list, object, openObject, string, type BodyReader } from './decode.js'
-import { decodeFailed } from './json-body.js'
+import { decodeBody, struct, openStruct } from './decode.js'
 import { MusterError } from '../../lib/errors.js'
+import { list, string, type Decoder } from '../../lib/json/decoders.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
 
-const number: BodyReader<number> = (value, where) => {
-  if (typeof value !== 'number') throw decodeFailed(`${where}: expected a number`)
+const number: Decoder<number> = value => {
+  if (typeof value !== 'number') throw new DecodeError(': expected a number')
   return value
 }
 
-const coordinate = object({ Vec: list(number), Error: number, Adjustment: number, Height: number })
+const coordinate = struct({ Vec: list(number), Error: number, Adjustment: number, Height: number })
 
-const update = openObject({ Node: string, Segment: string, Coord: coordinate })
+const update = openStruct({ Node: string, Segment: string, Coord: coordinate })
 
 /**
  * Parses the body of `PUT /v1/coordinate/update`.

@@ -1,17 +1,58 @@
+import { DecodeError, Mismatch } from '../../lib/json/decode-error.js'
+import { list, type Decoded, type Decoder } from '../../lib/json/decoders.js'
+import { goObject } from '../../lib/json/go-object.js'
 import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
-import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
-import { valueReaders, type ValueReader } from '../../lib/json/value-readers.js'
-import { parseJson, decodeFailed } from './json-body.js'
+import { BodyError, decodeFailed, parseJson } from './json-body.js'
 
-/** Reads one value of a request body. @throws MusterError 400 */
-export interface BodyReader<Value> extends ValueReader<Value> {
-  /** The value for an explicit null. If unset, null is treated as a missing key. */
-  readonly ofNull?: Value
+/** With `ofNull`, an explicit null has that value. Otherwise, null is treated as a missing key or an empty body. */
+type BodyDecoder<Value> = ((value: unknown) => Value) & { readonly ofNull?: Value }
+
+type BodyFields = Readonly<Record<string, BodyDecoder<unknown>>>
+
+/** The result of {@link struct}, in which every field is optional. */
+export type DecodedFields<Fields> = { readonly [Key in keyof Fields]?: Decoded<Fields[Key]> }
+
+/** A list that reads null as empty: for a whole body, and for keys whose absence has a different meaning. */
+export const listOrNull = <Item>(item: Decoder<Item>): BodyDecoder<readonly Item[]> =>
+  Object.assign(list(item), { ofNull: [] })
+
+/** A {@link goObject} that rejects unknown keys. */
+export const struct = <Fields extends BodyFields>(fields: Fields): Decoder<DecodedFields<Fields>> =>
+  openStruct(fields, key => unknownField(key, Object.keys(fields)))
+
+/** A {@link goObject} that ignores unknown keys, unless it has an error for them. */
+export function openStruct<Fields extends BodyFields>(fields: Fields, unknownKey?: (key: string) => Error) {
+  const rows = Object.entries(fields).map(
+    ([key, decoder]) => [key.toLowerCase(), { to: key, label: key, decoder, ofNull: decoder.ofNull }] as const,
+  )
+  return goObject(new Map(rows), unknownKey) as Decoder<DecodedFields<Fields>>
 }
 
-const mismatch = (where: string, expected: string, value: unknown): Error =>
-  decodeFailed(`${where === '' ? 'the body' : where}: expected ${expected}, got ${nameOf(value)}`)
+/**
+ * Decodes a JSON body.
+ * @param prefix replaces `Request decode failed: ` in errors
+ * @throws MusterError 400
+ */
+export function decodeBody<Value>(
+  body: Buffer,
+  decoder: BodyDecoder<Value>,
+  prefix?: string,
+  parse = parseJson,
+): Value {
+  try {
+    // As in Go, a null body is empty; clients send it when they have no fields to set.
+    return decoder(parse(body) ?? decoder.ofNull ?? {})
+  } catch (error) {
+    if (error instanceof DecodeError) throw new BodyError(describe(error), error.hint, prefix)
+    throw error instanceof BodyError ? new BodyError(error.detail, error.hint, prefix) : error
+  }
+}
+
+const describe = (error: DecodeError): string =>
+  error instanceof Mismatch
+    ? `${error.where || 'the body'}: expected ${error.expected}, got ${nameOf(error.value)}`
+    : error.where + error.message
 
 const nameOf = (value: unknown): string =>
   value === null
@@ -21,66 +62,6 @@ const nameOf = (value: unknown): string =>
       : typeof value === 'object'
         ? 'an object'
         : `a ${typeof value}`
-
-export const string: BodyReader<string> = (value, where) => {
-  if (typeof value !== 'string') throw mismatch(where, 'a string', value)
-  return value
-}
-
-export const { integer, boolean, list, map, anything } = valueReaders(mismatch)
-
-/** A {@link list} that reads null as empty, for keys whose absence has a different meaning. */
-export const listOrNull = <Value>(element: BodyReader<Value>): BodyReader<readonly Value[]> =>
-  Object.assign(list(element), { ofNull: [] })
-
-type FieldReaders = Readonly<Record<string, BodyReader<unknown>>>
-
-/** The result of {@link object}, in which every field is optional. */
-export type DecodedFields<Spec extends FieldReaders> = {
-  readonly [Key in keyof Spec]?: Spec[Key] extends BodyReader<infer Value> ? Value : never
-}
-
-/**
- * An object with known keys, matched case-insensitively as in Go. Null counts as a missing key. If a key appears in two
- * spellings, the last wins. An unknown key is rejected unless its value is empty, since newer clients send their unset
- * fields.
- */
-export const object = <Spec extends FieldReaders>(fields: Spec): BodyReader<DecodedFields<Spec>> =>
-  keyed(fields, (rawKey, value, known) => {
-    if (!isZeroValue(value)) throw unknownField(rawKey, known)
-  })
-
-/** Like {@link object}, but ignores unknown keys. */
-export const openObject = <Spec extends FieldReaders>(fields: Spec): BodyReader<DecodedFields<Spec>> =>
-  keyed(fields, () => undefined)
-
-const keyed = <Spec extends FieldReaders>(
-  fields: Spec,
-  unknown: (rawKey: string, value: unknown, known: readonly string[]) => void,
-): BodyReader<DecodedFields<Spec>> => {
-  const names = Object.keys(fields)
-  const known = new Map(names.map(key => [key.toLowerCase(), key]))
-  return (value, where) => {
-    // As in Go, a null body is an empty object; clients send it when they have no fields to set.
-    if (value === null && where === '') return {}
-    if (!isObject(value)) throw mismatch(where, 'an object', value)
-    const decoded: Record<string, unknown> = {}
-    for (const [rawKey, one] of Object.entries(value)) {
-      const key = known.get(rawKey.toLowerCase())
-      const reader = key === undefined ? undefined : fields[key]
-      if (key === undefined || reader === undefined) unknown(rawKey, one, names)
-      else if (one !== null) decoded[key] = reader(one, where === '' ? key : `${where}.${key}`)
-      else if (reader.ofNull !== undefined) decoded[key] = reader.ofNull
-    }
-    return decoded as DecodedFields<Spec>
-  }
-}
-
-/**
- * Decodes a JSON body.
- * @throws MusterError 400 `Request decode failed: ...`
- */
-export const decodeBody = <Value>(body: Buffer, reader: BodyReader<Value>): Value => reader(parseJson(body), '')
 
 /** Maximum length of an unknown key echoed in an error. */
 const maxEchoedLength = 1024

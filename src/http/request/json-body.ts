@@ -4,27 +4,21 @@ import { jsonBody } from '../../lib/json/dialects.js'
 import { findJsonSyntaxError } from '../../lib/json/syntax-error-finder.js'
 import { jsonExcess } from './json-limits.js'
 
-/** Error for an invalid request body, in Consul's wording. */
-export const decodeFailed = (detail: string, hint?: string): MusterError => decodeError(defaultPrefix, detail, hint)
+/** Error for an invalid request body, in Consul's wording. The prefix depends on the endpoint. */
+export class BodyError extends MusterError {
+  readonly detail: string
+
+  constructor(detail: string, hint?: string, prefix = 'Request decode failed: ') {
+    super('HTTP_DECODE', prefix + detail, { status: 400, ...(hint !== undefined && { hint }) })
+    this.detail = detail
+  }
+}
+
+export const decodeFailed = (detail: string, hint?: string): MusterError => new BodyError(detail, hint)
 
 /** Error for an invalid duration, in the wording of Go's time package. */
 export const invalidDuration = (text: string): MusterError =>
   decodeFailed(`time: invalid duration ${JSON.stringify(text)}`)
-
-/** Runs `read` and replaces the default prefix of its decode errors with `prefix`. */
-export function decodedAs<Value>(prefix: string, read: () => Value): Value {
-  try {
-    return read()
-  } catch (error) {
-    if (!(error instanceof MusterError) || !error.message.startsWith(defaultPrefix)) throw error
-    throw decodeError(prefix, error.message.slice(defaultPrefix.length), error.hint)
-  }
-}
-
-const defaultPrefix = 'Request decode failed: '
-
-const decodeError = (prefix: string, detail: string, hint: string | undefined): MusterError =>
-  new MusterError('HTTP_DECODE', `${prefix}${detail}`, { status: 400, ...(hint !== undefined && { hint }) })
 
 /**
  * Parses a JSON request body.

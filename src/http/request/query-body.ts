@@ -1,18 +1,19 @@
 import { queryFields, queryFromApi, serviceQueryFields, type QueryData } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { decodeBody, integer, list, object, string } from './decode.js'
+import { decodeBody, struct } from './decode.js'
 import { readersOf } from './field-readers.js'
+import { integer, list, string } from '../../lib/json/decoders.js'
 
-const failover = object({
+const failover = struct({
   NearestN: integer,
   Datacenters: list(string),
-  Targets: list(object({ Datacenter: string })),
+  Targets: list(struct({ Datacenter: string })),
 })
 
-const body = object({
+const body = struct({
   ...readersOf(queryFields),
-  Service: object({ ...readersOf(serviceQueryFields), Failover: failover }),
-  DNS: object({ TTL: string }),
+  Service: struct({ ...readersOf(serviceQueryFields), Failover: failover }),
+  DNS: struct({ TTL: string }),
   CreateIndex: integer,
   ModifyIndex: integer,
 })

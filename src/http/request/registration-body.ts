@@ -2,21 +2,12 @@ import type { RegisterCheck, RegisterRequest, RegisterService } from '../../cata
 import { apiKeys, type CheckKeyType } from '../../checks/schema/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import {
-  anything,
-  boolean,
-  decodeBody,
-  integer,
-  list,
-  map,
-  object,
-  openObject,
-  string,
-  type BodyReader,
-} from './decode.js'
+import { decodeBody, struct, openStruct } from './decode.js'
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { isZeroValue, tryParseObject } from '../../lib/data/plain-data.js'
+import { anything, boolean, integer, list, map, string, type Decoded, type Decoder } from '../../lib/json/decoders.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
 import { checkFields, storedCheckFields } from '../../model/catalog/check-fields.js'
 import { localityDescription } from '../../model/catalog/locality.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
@@ -24,13 +15,13 @@ import { serviceFields, serviceWithDefaults } from '../../model/catalog/service-
 import { readerOf, readersOf } from './field-readers.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
-const duration: BodyReader<string | number> = (value, where) => {
+const duration: Decoder<string | number> = value => {
   if (typeof value === 'string') {
     if (value !== '' && parseDuration(value) === undefined) throw invalidDuration(value)
     return value
   }
   if (typeof value === 'number' && Number.isFinite(value)) return value
-  throw decodeFailed(`${where}: expected a duration`)
+  throw new DecodeError(': expected a duration')
 }
 
 /** Accepted and ignored, like the fields that follow them below, so that clients can send back what they read. */
@@ -39,12 +30,12 @@ export const readOnlyFields = { Origin: string, CreateIndex: integer, ModifyInde
 export const locality = readerOf(localityDescription.shape)
 
 /** An empty peer name means a local entry. */
-export const peerName: BodyReader<string> = (value, where) => {
-  if (string(value, where) === '') return ''
-  throw decodeFailed(`${where}: muster has no cluster peering`, 'leave PeerName empty')
+export const peerName: Decoder<string> = value => {
+  if (string(value) === '') return ''
+  throw new DecodeError(': muster has no cluster peering', 'leave PeerName empty')
 }
 
-export const service = object({
+export const service = struct({
   ...readersOf(serviceFields),
   PeerName: peerName,
   Namespace: string,
@@ -58,7 +49,7 @@ export const service = object({
   TagsFromChecks: anything,
 })
 
-const readers: Readonly<Record<CheckKeyType, BodyReader<unknown>>> = {
+const readers: Readonly<Record<CheckKeyType, Decoder<unknown>>> = {
   text: string,
   target: string,
   flag: boolean,
@@ -72,19 +63,19 @@ const readers: Readonly<Record<CheckKeyType, BodyReader<unknown>>> = {
   object: map(anything),
 }
 
-const noExpectation: BodyReader<undefined> = value => {
+const noExpectation: Decoder<undefined> = value => {
   if (!isZeroValue(value)) throw decodeFailed('json: unknown field "Expect"', 'declare the node in a file to use it')
   return undefined
 }
 
-const notAdvisory: BodyReader<undefined> = value => {
+const notAdvisory: Decoder<undefined> = value => {
   if (!isZeroValue(value))
     throw decodeFailed('a check in the catalog cannot be advisory', 'register it with PUT /v1/agent/check/register')
   return undefined
 }
 
 /** Consul ignores unknown fields here. The exceptions are `Expect` and `Advisory`, which change the result. */
-const definition = openObject({
+const definition = openStruct({
   ...Object.fromEntries(
     apiKeys.filter(key => key.inCatalog).map(({ spellings: [name], value }) => [name, readers[value]]),
   ),
@@ -96,7 +87,7 @@ const definition = openObject({
   DeregisterCriticalServiceAfterDuration: duration,
 })
 
-export const check = object({
+export const check = struct({
   ...readersOf(storedCheckFields),
   ExposedPort: integer,
   PeerName: peerName,
@@ -108,7 +99,7 @@ export const check = object({
   Advisory: notAdvisory,
 })
 
-const registration = object({
+const registration = struct({
   Datacenter: string,
   ID: string,
   Node: string,
@@ -124,11 +115,11 @@ const registration = object({
   Check: check,
   Checks: list(check),
   Token: string,
-  WriteRequest: object({ Token: string }),
+  WriteRequest: struct({ Token: string }),
   ...readOnlyFields,
 })
 
-const deregistration = object({
+const deregistration = struct({
   Datacenter: string,
   Node: string,
   Address: string,
@@ -137,7 +128,7 @@ const deregistration = object({
   PeerName: peerName,
   Namespace: string,
   Token: string,
-  WriteRequest: object({ Token: string }),
+  WriteRequest: struct({ Token: string }),
 })
 
 /**
@@ -176,8 +167,8 @@ export function readDeregistration(body: Buffer): {
   return { node: input.Node ?? '', serviceId: input.ServiceID ?? '', checkId: input.CheckID ?? '' }
 }
 
-type ServiceBody = typeof service extends BodyReader<infer Body> ? Body : never
-type CheckBody = typeof check extends BodyReader<infer Body> ? Body : never
+type ServiceBody = Decoded<typeof service>
+type CheckBody = Decoded<typeof check>
 
 /** Converts a decoded service to the catalog's form. */
 export function registerService(input: ServiceBody): RegisterService {

@@ -1,35 +1,36 @@
 import type { SessionRequest } from '../../catalog/index.js'
 import { milliseconds, parseDuration, seconds, type Duration } from '../../lib/time/duration.js'
+import { list, string, type Decoder } from '../../lib/json/decoders.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { defaultLockDelay } from '../../model/catalog/lock-delay.js'
-import { decodeBody, list, listOrNull, openObject, string, type BodyReader } from './decode.js'
-import { decodeFailed } from './json-body.js'
+import { decodeBody, listOrNull, openStruct } from './decode.js'
+import { invalidDuration } from './json-body.js'
 
 const nanoseconds = 1e6
 
 /** Smaller numbers are seconds, as people write them; larger ones are nanoseconds, as the Go client sends them. */
 const minNanoseconds = 1000
 
-const lockDelay: BodyReader<Duration> = (value, where) => {
+const lockDelay: Decoder<Duration> = value => {
   if (typeof value === 'string') {
     const read = parseDuration(value)
-    if (read === undefined) throw decodeFailed(`time: invalid duration ${JSON.stringify(value)}`)
-    return notNegative(read, where)
+    if (read === undefined) throw invalidDuration(value)
+    return notNegative(read)
   }
-  if (typeof value !== 'number' || !Number.isFinite(value)) throw decodeFailed(`${where}: expected a duration`)
+  if (typeof value !== 'number' || !Number.isFinite(value)) throw new DecodeError(': expected a duration')
   return notNegative(
     value < minNanoseconds ? seconds(Math.trunc(value)) : milliseconds(Math.trunc(value) / nanoseconds),
-    where,
   )
 }
 
-function notNegative(delay: Duration, where: string): Duration {
+function notNegative(delay: Duration): Duration {
   if (delay < 0 || !Number.isSafeInteger(Math.round(delay * nanoseconds)))
-    throw decodeFailed(`${where}: this duration is out of range`)
+    throw new DecodeError(': this duration is out of range')
   return delay
 }
 
-const creation = openObject({
+const creation = openStruct({
   Name: string,
   Node: string,
   LockDelay: lockDelay,
@@ -37,7 +38,7 @@ const creation = openObject({
   TTL: string,
   // Some clients encode an empty list as null, meaning no checks.
   NodeChecks: listOrNull(string),
-  ServiceChecks: list(openObject({ ID: string })),
+  ServiceChecks: list(openStruct({ ID: string })),
   Checks: listOrNull(string),
 })
 

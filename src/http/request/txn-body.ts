@@ -1,8 +1,8 @@
 import type { TxnOp } from '../../catalog/index.js'
 import { base64ErrorOffset } from '../../lib/text/base64.js'
 import { MusterError } from '../../lib/errors.js'
-import { integer, list, map, object, string, type DecodedFields, type BodyReader } from './decode.js'
-import { decodedAs, decodeFailed, parseJson } from './json-body.js'
+import { decodeBody, listOrNull, struct } from './decode.js'
+import { BodyError, decodeFailed, parseJson } from './json-body.js'
 import {
   locality,
   peerName,
@@ -13,37 +13,41 @@ import {
   service,
 } from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
+import { integer, map, string, type Decoded, type Decoder } from '../../lib/json/decoders.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
 
 /**
- * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.
+ * Parses a JSON body without rounding integers, for {@link uint64}.
  * @throws MusterError 400
  */
-function decodeExactly<Value>(body: Buffer, reader: BodyReader<Value>): Value {
+function parseWithBigIntegers(body: Buffer): unknown {
   // Validate first with the parser that reports error positions.
   parseJson(body)
-  return reader(parseExactly(body.toString('utf8')), '')
+  return parseExactly(body.toString('utf8'))
 }
 
-/** Reads an unsigned 64-bit integer. Use it with {@link decodeExactly}. */
-const uint64: BodyReader<bigint> = (value, where) => {
+const errorPrefix = 'Failed to parse body: '
+
+/** Reads an unsigned 64-bit integer. */
+const uint64: Decoder<bigint> = value => {
   const read = readUint64(value)
-  if (read === undefined) throw decodeFailed(`${where}: expected a whole number from 0 to ${0xffff_ffff_ffff_ffffn}`)
+  if (read === undefined) throw new DecodeError(`: expected a whole number from 0 to ${0xffff_ffff_ffff_ffffn}`)
   return read
 }
 
 /** Reads a string as valid UTF-8: a lone surrogate becomes U+FFFD, as in Go. */
-const utf8: BodyReader<string> = (value, where) => string(value, where).toWellFormed()
+const utf8: Decoder<string> = value => string(value).toWellFormed()
 
 /** Reads base64 bytes, with the error message of Go's decoder. */
-const base64: BodyReader<Buffer> = (value, where) => {
-  const text = string(value, where).replace(/[\r\n]/g, '')
+const base64: Decoder<Buffer> = value => {
+  const text = string(value).replace(/[\r\n]/g, '')
   const errorOffset = base64ErrorOffset(text)
   if (errorOffset !== undefined) throw decodeFailed(`illegal base64 data at input byte ${errorOffset}`)
   return Buffer.from(text, 'base64')
 }
 
-const kvOp = object({
+const kvOp = struct({
   Verb: string,
   Key: utf8,
   Value: base64,
@@ -57,9 +61,9 @@ const kvOp = object({
   ModifyIndex: uint64,
 })
 
-const nodeOp = object({
+const nodeOp = struct({
   Verb: string,
-  Node: object({
+  Node: struct({
     ID: string,
     Node: string,
     Address: string,
@@ -73,20 +77,15 @@ const nodeOp = object({
   }),
 })
 
-const serviceOp = object({ Verb: string, Node: string, Service: service })
+const serviceOp = struct({ Verb: string, Node: string, Service: service })
 
-const checkOp = object({ Verb: string, Check: check })
+const checkOp = struct({ Verb: string, Check: check })
 
-const operations = list(object({ KV: kvOp, Node: nodeOp, Service: serviceOp, Check: checkOp }))
+const operations = listOrNull(struct({ KV: kvOp, Node: nodeOp, Service: serviceOp, Check: checkOp }))
 
-type KvBody = typeof kvOp extends BodyReader<infer Body> ? Body : never
-type NodeBody = typeof nodeOp extends BodyReader<infer Body> ? Body : never
-type OperationBody = DecodedFields<{
-  KV: typeof kvOp
-  Node: typeof nodeOp
-  Service: typeof serviceOp
-  Check: typeof checkOp
-}>
+type KvBody = Decoded<typeof kvOp>
+type NodeBody = Decoded<typeof nodeOp>
+type OperationBody = Decoded<typeof operations>[number]
 
 /**
  * Parses the body of `PUT /v1/txn`.
@@ -94,7 +93,7 @@ type OperationBody = DecodedFields<{
  * @throws MusterError 400 for a malformed body; 413 for too many operations or an oversized value
  */
 export function readTransaction(body: Buffer, maxValueSize: number, maxOps: number): readonly TxnOp[] {
-  const input = decodedAs('Failed to parse body: ', () => decodeExactly(body, operations))
+  const input = decodeBody(body, operations, errorPrefix, parseWithBigIntegers)
   if (input.length > maxOps)
     throw tooLarge(
       `Transaction contains too many operations (${input.length} > ${maxOps})`,
@@ -142,7 +141,6 @@ const nodeOperation = ({ Verb: verb = '', Node: input = {} }: NodeBody): TxnOp =
   node: nodeFields.fromApi(input),
 })
 
-const parseError = (detail: string): MusterError =>
-  new MusterError('HTTP_DECODE', `Failed to parse body: ${detail}`, { status: 400 })
+const parseError = (detail: string): MusterError => new BodyError(detail, undefined, errorPrefix)
 const tooLarge = (message: string, hint?: string): MusterError =>
   new MusterError('HTTP_TOO_LARGE', message, { status: 413, ...(hint !== undefined && { hint }) })

@@ -1,4 +1,15 @@
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
+import { Mismatch } from '../../lib/json/decode-error.js'
+import {
+  decode,
+  list,
+  map,
+  object,
+  string,
+  withDefault,
+  type DecodedObject,
+  type FieldDecoders,
+} from '../../lib/json/decoders.js'
 import { MusterError } from '../../lib/errors.js'
 
 /** The unvalidated `Config` of an auth method. */
@@ -11,68 +22,48 @@ export const invalidConfig = (problem: string): MusterError =>
 /** Maximum config size in bytes of JSON. Enough for a few hundred keys. */
 const maxConfigBytes = 256 * 1024
 
-/** Reads config keys case-insensitively. Rejects unknown keys and values of the wrong type. */
-export class AuthConfigReader {
-  readonly #values = new Map<string, readonly [key: string, value: unknown]>()
+export const text = withDefault(string, '')
+export const texts = withDefault(list(string), [])
+export const textMap = withDefault(map(string), {})
 
-  /** @throws MusterError ACL_INVALID if a key is not in `known` or the config is too large */
-  constructor(config: RawAuthConfig, known: readonly string[]) {
-    const size = Buffer.byteLength(JSON.stringify(config))
-    if (size > maxConfigBytes)
-      throw invalidConfig(`the Config has ${size} bytes, at most ${maxConfigBytes} are allowed`)
-    const canonical = new Set(known.map(key => key.toLowerCase()))
-    const unknown = Object.keys(config).filter(key => !canonical.has(key.toLowerCase()))
-    if (unknown.length > 0) throw undecodable(`'' has invalid keys: ${unknown.sort().join(', ')}`)
-    for (const [key, value] of Object.entries(config)) this.#values.set(key.toLowerCase(), [key, value])
-  }
+/** An integer number of nanoseconds. Strings are rejected. */
+export function nanoseconds(value: unknown = 0): Duration {
+  if (typeof value !== 'number' || !Number.isInteger(value)) throw new Mismatch('time.Duration', value)
+  return milliseconds(value / 1e6)
+}
 
-  text(key: string): string {
-    const value = this.#value(key)
-    if (value === undefined) return ''
-    if (typeof value !== 'string') throw mistyped(key, 'string', value)
-    return value
-  }
+/**
+ * Decodes a config. Keys are case-insensitive, and null counts as unset.
+ * @throws MusterError ACL_INVALID for an unknown key, a value of the wrong type, or a config that is too large
+ */
+export function decodeConfig<Fields extends FieldDecoders>(
+  config: RawAuthConfig,
+  fields: Fields,
+): DecodedObject<Fields> {
+  const size = Buffer.byteLength(JSON.stringify(config))
+  if (size > maxConfigBytes) throw invalidConfig(`the Config has ${size} bytes, at most ${maxConfigBytes} are allowed`)
+  const known = new Map(Object.keys(fields).map(key => [key.toLowerCase(), key]))
+  const unknown = Object.keys(config).filter(key => !known.has(key.toLowerCase()))
+  if (unknown.length > 0) throw undecodable(`'' has invalid keys: ${unknown.sort().join(', ')}`)
+  const values = Object.entries(config).map(([key, value]) => [known.get(key.toLowerCase()), value ?? undefined])
+  return decode(object(fields), Object.fromEntries(values), error =>
+    error instanceof Mismatch ? mistyped(error) : error,
+  )
+}
 
-  texts(key: string): readonly string[] {
-    const value = this.#value(key)
-    if (value === undefined) return []
-    if (!Array.isArray(value)) throw mistyped(key, '[]string', value)
-    return value.map((item: unknown) => {
-      if (typeof item !== 'string') throw mistyped(key, '[]string', item)
-      return item
-    })
-  }
+const goTypes: Readonly<Record<string, string>> = {
+  'a string': 'string',
+  'a list': '[]string',
+  'an object': 'map[string]string',
+}
 
-  textMap(key: string): ReadonlyMap<string, string> {
-    const value = this.#value(key)
-    if (value === undefined) return new Map()
-    if (typeof value !== 'object' || Array.isArray(value)) throw mistyped(key, 'map[string]string', value)
-    return new Map(
-      Object.entries(value as RawAuthConfig).map(([name, item]) => {
-        if (typeof item !== 'string') throw mistyped(`${key}[${name}]`, 'string', item)
-        return [name, item]
-      }),
-    )
-  }
-
-  /** Reads an integer number of nanoseconds. Strings are rejected. */
-  nanoseconds(key: string): Duration {
-    const value = this.#value(key)
-    if (value === undefined) return milliseconds(0)
-    if (typeof value !== 'number' || !Number.isInteger(value)) throw mistyped(key, 'time.Duration', value)
-    return milliseconds(value / 1e6)
-  }
-
-  /** Treats null as unset. */
-  #value(key: string): NonNullable<unknown> | undefined {
-    return this.#values.get(key.toLowerCase())?.[1] ?? undefined
-  }
+/** As in Consul, an error names the entry of a map, but not the item of a list. */
+function mistyped({ path: [key, member], expected, value }: Mismatch): MusterError {
+  const name = typeof member === 'string' ? `${key}[${member}]` : key
+  const type = typeof member === 'number' ? '[]string' : (goTypes[expected] ?? expected)
+  const found = Array.isArray(value) ? 'list' : typeof value
+  return undecodable(`'${name}' expected type '${type}', got unconvertible type '${found}'`)
 }
 
 const undecodable = (what: string): MusterError =>
   invalidConfig(`error decoding config: 1 error(s) decoding:\n\n* ${what}`)
-
-const mistyped = (key: string, expected: string, found: unknown): MusterError =>
-  undecodable(
-    `'${key}' expected type '${expected}', got unconvertible type '${Array.isArray(found) ? 'list' : typeof found}'`,
-  )

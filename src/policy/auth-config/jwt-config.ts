@@ -1,7 +1,8 @@
 import type { KeyObject } from 'node:crypto'
 import { milliseconds, seconds, type Duration } from '../../lib/time/duration.js'
+import type { DecodedObject } from '../../lib/json/decoders.js'
 import { assertCertificates, readPublicKey } from './certificates.js'
-import { AuthConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { decodeConfig, invalidConfig, nanoseconds, text, textMap, texts, type RawAuthConfig } from './config-reader.js'
 
 /** Source of the keys that verify bearer tokens. `caCert` is PEM, or '' for the system's root CAs. */
 export type KeySource =
@@ -27,21 +28,22 @@ export interface JwtConfig {
   readonly clockSkewLeeway: Duration
 }
 
-const keys = [
-  'JWTValidationPubKeys',
-  'JWKSURL',
-  'JWKSCACert',
-  'OIDCDiscoveryURL',
-  'OIDCDiscoveryCACert',
-  'BoundAudiences',
-  'BoundIssuer',
-  'JWTSupportedAlgs',
-  'ClaimMappings',
-  'ListClaimMappings',
-  'ExpirationLeeway',
-  'NotBeforeLeeway',
-  'ClockSkewLeeway',
-]
+const fields = {
+  JWTValidationPubKeys: texts,
+  JWKSURL: text,
+  JWKSCACert: text,
+  OIDCDiscoveryURL: text,
+  OIDCDiscoveryCACert: text,
+  JWTSupportedAlgs: texts,
+  BoundAudiences: texts,
+  BoundIssuer: text,
+  ClaimMappings: textMap,
+  ListClaimMappings: textMap,
+  ExpirationLeeway: nanoseconds,
+  NotBeforeLeeway: nanoseconds,
+  ClockSkewLeeway: nanoseconds,
+}
+type WrittenConfig = DecodedObject<typeof fields>
 
 const algorithms: readonly string[] = ['RS', 'ES', 'PS'].flatMap(kind => ['256', '384', '512'].map(size => kind + size))
 
@@ -54,51 +56,55 @@ const defaultClockSkew = seconds(60)
  * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readJwtConfig(config: RawAuthConfig): JwtConfig {
-  const reader = new AuthConfigReader(config, keys)
-  const source = sourceOf(reader)
-  const supported = reader.texts('JWTSupportedAlgs')
+  const written = decodeConfig(config, fields)
+  const source = sourceOf(written)
+  const supported = written.JWTSupportedAlgs
   const unsupported = supported.find(algorithm => !algorithms.includes(algorithm))
   if (unsupported !== undefined) throw invalidConfig(`Invalid supported algorithm: ${unsupported}`)
   return {
     type: 'jwt',
     source,
-    boundAudiences: reader.texts('BoundAudiences'),
-    boundIssuer: reader.text('BoundIssuer'),
+    boundAudiences: written.BoundAudiences,
+    boundIssuer: written.BoundIssuer,
     algorithms: supported.length === 0 ? ['RS256'] : supported,
-    claims: mappings(reader, 'ClaimMappings'),
-    listClaims: mappings(reader, 'ListClaimMappings'),
-    expirationLeeway: leeway(reader.nanoseconds('ExpirationLeeway'), defaultLeeway),
-    notBeforeLeeway: leeway(reader.nanoseconds('NotBeforeLeeway'), defaultLeeway),
-    clockSkewLeeway: leeway(reader.nanoseconds('ClockSkewLeeway'), defaultClockSkew),
+    claims: mappings(written, 'ClaimMappings'),
+    listClaims: mappings(written, 'ListClaimMappings'),
+    expirationLeeway: leeway(written.ExpirationLeeway, defaultLeeway),
+    notBeforeLeeway: leeway(written.NotBeforeLeeway, defaultLeeway),
+    clockSkewLeeway: leeway(written.ClockSkewLeeway, defaultClockSkew),
   }
 }
 
-function sourceOf(reader: AuthConfigReader): KeySource {
-  const publicKeys = reader.texts('JWTValidationPubKeys')
-  const jwks = reader.text('JWKSURL')
-  const discovery = reader.text('OIDCDiscoveryURL')
+function sourceOf(written: WrittenConfig): KeySource {
+  const publicKeys = written.JWTValidationPubKeys
+  const jwks = written.JWKSURL
+  const discovery = written.OIDCDiscoveryURL
   if ([publicKeys.length > 0, jwks !== '', discovery !== ''].filter(Boolean).length !== 1)
     throw invalidConfig(
       `exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`,
     )
-  const jwksCert = certificatesFor(reader, 'JWKSURL', 'JWKSCACert')
-  const discoveryCert = certificatesFor(reader, 'OIDCDiscoveryURL', 'OIDCDiscoveryCACert')
+  const jwksCert = certificatesFor(written, 'JWKSURL', 'JWKSCACert')
+  const discoveryCert = certificatesFor(written, 'OIDCDiscoveryURL', 'OIDCDiscoveryCACert')
   if (jwks !== '') return { from: 'jwks', url: jwks, caCert: jwksCert }
   if (discovery !== '') return { from: 'discovery', url: discovery, caCert: discoveryCert }
   return { from: 'config', keys: publicKeys.map(readPublicKey) }
 }
 
-function certificatesFor(reader: AuthConfigReader, url: string, key: string): string {
-  const pem = reader.text(key)
+function certificatesFor(
+  written: WrittenConfig,
+  url: 'JWKSURL' | 'OIDCDiscoveryURL',
+  key: 'JWKSCACert' | 'OIDCDiscoveryCACert',
+): string {
+  const pem = written[key]
   if (pem === '') return ''
-  if (reader.text(url) === '') throw invalidConfig(`'${key}' should not be set unless '${url}' is set`)
+  if (written[url] === '') throw invalidConfig(`'${key}' should not be set unless '${url}' is set`)
   assertCertificates(key, pem)
   return pem
 }
 
 /** Rejects two claims that map to the same name. */
-function mappings(reader: AuthConfigReader, key: string): ReadonlyMap<string, string> {
-  const map = reader.textMap(key)
+function mappings(written: WrittenConfig, key: 'ClaimMappings' | 'ListClaimMappings'): ReadonlyMap<string, string> {
+  const map = new Map(Object.entries<string>(written[key]))
   const names = [...map.values()]
   const duplicate = names.find((name, i) => names.indexOf(name) !== i)
   if (duplicate !== undefined)

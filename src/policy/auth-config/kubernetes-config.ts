@@ -1,5 +1,5 @@
 import { assertCertificates } from './certificates.js'
-import { AuthConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { decodeConfig, invalidConfig, text, type RawAuthConfig } from './config-reader.js'
 import { tryParseJson } from '../../lib/data/plain-data.js'
 
 /** How to reach the Kubernetes API server that verifies bearer tokens. */
@@ -16,17 +16,17 @@ export interface KubernetesConfig {
  * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readKubernetesConfig(config: RawAuthConfig): KubernetesConfig {
-  const reader = new AuthConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
-  const host = required(reader, 'Host')
-  const caCert = required(reader, 'CACert')
+  const written = decodeConfig(config, { Host: text, CACert: text, ServiceAccountJWT: text })
+  const host = required(written, 'Host')
+  const caCert = required(written, 'CACert')
   assertCertificates('CACert', caCert)
-  const serviceAccountJwt = required(reader, 'ServiceAccountJWT')
+  const serviceAccountJwt = required(written, 'ServiceAccountJWT')
   assertJwt(serviceAccountJwt)
   return { type: 'kubernetes', host, caCert, serviceAccountJwt }
 }
 
-function required(reader: AuthConfigReader, key: string): string {
-  const value = reader.text(key)
+function required<Key extends string>(written: Readonly<Record<Key, string>>, key: Key): string {
+  const value = written[key]
   if (value === '') throw invalidConfig(`Config.${key} is required`)
   return value
 }

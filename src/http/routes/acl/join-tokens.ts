@@ -2,11 +2,12 @@ import { joinTokenStatus, putJoinToken, revokeJoinToken } from '../../../acl/sto
 import { declaredLocation, type JoinToken } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { formatDuration, hours } from '../../../lib/time/duration.js'
+import { boolean, integer, list, string } from '../../../lib/json/decoders.js'
 import { formatJoinString, joinSecretHash, joinTokenId, newJoinSecret } from '../../../model/acl/join-string.js'
 import type { RouteDeps } from '../../deps.js'
 import { required } from '../../reads/selection.js'
 import { duration } from '../../request/acl-bodies.js'
-import { boolean, decodeBody, integer, list, object, string, type DecodedFields } from '../../request/decode.js'
+import { decodeBody, struct, type DecodedFields } from '../../request/decode.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { aclEndpoint } from './endpoint.js'
@@ -81,7 +82,7 @@ function limitsOf(body: DecodedFields<typeof fields>): { readonly ttl: number; r
 
 async function create(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, joinTokens: issuer, clock } = deps
-  const body = decodeBody(request.body, object(fields))
+  const body = decodeBody(request.body, struct(fields))
   const { Description: description = '', Server: server = false, Ephemeral: ephemeral = false } = body
   const { Node: node = '', NodePrefix: nodePrefix = '', Services: services = [] } = body
   const { ttl, uses } = limitsOf(body)

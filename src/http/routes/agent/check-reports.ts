@@ -8,12 +8,13 @@ import { renamedTtlCheck } from '../../../model/catalog/generated-ids.js'
 import { isCheckStatus, type CheckStatus } from '../../../model/catalog/health.js'
 import { empty, type ApiResponse } from '../../response/api-response.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
-import { decodeBody, object, string } from '../../request/decode.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { entryId } from '../../request/entry-id.js'
+import { string } from '../../../lib/json/decoders.js'
 
-const report = object({ Status: string, Output: string })
+const report = struct({ Status: string, Output: string })
 
 const statusVerbs = [
   ['pass', 'passing'],

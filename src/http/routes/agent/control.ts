@@ -2,8 +2,8 @@ import { runInSlices } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import { sameName } from '../../../lib/text/same-name.js'
-import { decodeBody, object, string } from '../../request/decode.js'
-import { decodedAs } from '../../request/json-body.js'
+import { string } from '../../../lib/json/decoders.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
@@ -31,7 +31,7 @@ const agentTokens: Readonly<Record<string, AgentToken>> = {
   dns: 'dns',
 }
 
-const tokenBody = object({ Token: string })
+const tokenBody = struct({ Token: string })
 
 /** Commands to the agent (join, leave, stop, reload), and the state of its configuration files. */
 export const agentControlRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -261,7 +261,7 @@ async function token({ callers }: RouteDeps, { rest: tokenName, query, body }: A
   const kind = Object.hasOwn(agentTokens, tokenName) ? agentTokens[tokenName] : undefined
   if (kind === undefined) return text(`Token "${tokenName}" is unknown`, 404)
   if (!callers.enforced) throw aclDisabled()
-  const { Token = '' } = decodedAs('Request decode failed: ', () => decodeBody(body, tokenBody))
+  const { Token = '' } = decodeBody(body, tokenBody)
   const persist = query.has('keep')
   const persisted = await callers.setAgentToken(kind, Token, persist)
   return persist && !persisted ? empty(200, ['X-Muster-Warning', notPersistedWarning]) : empty()

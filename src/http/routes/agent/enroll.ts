@@ -1,11 +1,12 @@
 import { MusterError } from '../../../lib/errors.js'
 import { agentWrite } from '../../access/agent-requirements.js'
 import type { RouteDeps } from '../../deps.js'
-import { decodeBody, list, object, string } from '../../request/decode.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
+import { list, string } from '../../../lib/json/decoders.js'
 
-const body = object({ Token: string, Addresses: list(string) })
+const body = struct({ Token: string, Addresses: list(string) })
 const maxAddresses = 32
 
 export const agentEnrollRoutes = (deps: RouteDeps): readonly Route[] => [

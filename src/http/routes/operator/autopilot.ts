@@ -1,14 +1,16 @@
 import { defaultAutopilot } from '../../../model/catalog/autopilot.js'
 import type { ServerHealth } from '../../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
+import { boolean, integer, string, type Decoder } from '../../../lib/json/decoders.js'
+import { DecodeError } from '../../../lib/json/decode-error.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { RequestRequirement } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import { boolean, decodeBody, integer, object, string, type BodyReader } from '../../request/decode.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { applyConsistency } from '../../reads/consistency.js'
-import { decodedAs, decodeFailed, invalidDuration } from '../../request/json-body.js'
+import { invalidDuration } from '../../request/json-body.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { operatorOf } from './raft.js'
@@ -86,20 +88,20 @@ async function configuration(deps: RouteDeps, request: ApiRequest): Promise<ApiR
   })
 }
 
-const duration: BodyReader<Duration> = (value, where) => {
-  const text = string(value, where)
+const duration: Decoder<Duration> = value => {
+  const text = string(value)
   const read = parseDuration(text)
   if (read === undefined || read < 0) throw invalidDuration(text)
   return read
 }
 
-const natural: BodyReader<number> = (value, where) => {
-  const number = integer(value, where)
-  if (number < 0) throw decodeFailed(`${where} must be at least 0, found ${number}`)
+const natural: Decoder<number> = value => {
+  const number = integer(value)
+  if (number < 0) throw new DecodeError(` must be at least 0, found ${number}`)
   return number
 }
 
-const configurationBody = object({
+const configurationBody = struct({
   CleanupDeadServers: boolean,
   LastContactThreshold: duration,
   MaxTrailingLogs: natural,
@@ -135,7 +137,7 @@ async function configure({ membership }: RouteDeps, { body, query }: ApiRequest)
 }
 
 const readConfiguration = (body: Buffer) =>
-  decodedAs('Bad request: Error parsing autopilot config: ', () => decodeBody(body, configurationBody))
+  decodeBody(body, configurationBody, 'Bad request: Error parsing autopilot config: ')
 
 function casOf(query: RequestQuery): number | undefined {
   if (!query.has('cas')) return undefined

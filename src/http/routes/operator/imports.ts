@@ -1,10 +1,11 @@
 import { setImportRecord } from '../../../catalog/index.js'
 import type { RouteDeps } from '../../deps.js'
-import { decodeBody, integer, list, object, string } from '../../request/decode.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
+import { integer, list, string } from '../../../lib/json/decoders.js'
 
-const record = object({ Sources: list(object({ IDs: list(string), Objects: string })), ModifyIndex: integer })
+const record = struct({ Sources: list(struct({ IDs: list(string), Objects: string })), ModifyIndex: integer })
 
 /** The record decides which tokens an import deletes, and confirms guessed names of any kind. */
 const requires = { resource: 'acl', access: 'write' } as const

@@ -1,7 +1,8 @@
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import { listAtMost } from '../../../lib/text/list-at-most.js'
-import { decodeBody, object, string } from '../../request/decode.js'
+import { string } from '../../../lib/json/decoders.js'
+import { decodeBody, struct } from '../../request/decode.js'
 import type { KeyringOperator } from '../../../cluster/index.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -105,7 +106,7 @@ async function list(deps: RouteDeps, query: RequestQuery): Promise<ApiResponse> 
   )
 }
 
-const body = object({ Key: string })
+const body = struct({ Key: string })
 
 function keyringsOf({ keyrings }: RouteDeps): KeyringOperator {
   if (keyrings !== undefined) return keyrings

@@ -1,0 +1,169 @@
+import { mapValues } from '../data/map-values.js'
+import { isObject } from '../data/plain-data.js'
+import { DecodeError, Mismatch, within } from './decode-error.js'
+
+/*
+ * Decoders check parsed JSON that is not trusted, and their types are inferred. Any function from `unknown` is a
+ * decoder. It rejects a value by throwing a DecodeError, which the caller of `decode` puts into its own words.
+ */
+
+export interface Decoder<Value> {
+  /** Gets undefined for a missing field. */
+  (value: unknown): Value
+  /** The field's key in JSON, if it differs from its name in the code. */
+  readonly key?: string
+  /** Converts a value to JSON. Only a decoder that contains {@link renamed} fields needs it. */
+  encode?(value: Value): unknown
+}
+
+export type Decoded<Type> = Type extends (value: unknown) => infer Value ? Value : never
+
+export type FieldDecoders = Readonly<Record<string, (value: unknown) => unknown>>
+
+type OptionalKey<Fields> = { [Key in keyof Fields]: undefined extends Decoded<Fields[Key]> ? Key : never }[keyof Fields]
+
+/** The result of {@link object}. A field is optional if its decoder can return undefined. */
+export type DecodedObject<Fields> = {
+  readonly [Key in Exclude<keyof Fields, OptionalKey<Fields>>]: Decoded<Fields[Key]>
+} & { readonly [Key in OptionalKey<Fields>]?: Decoded<Fields[Key]> }
+
+/** Runs a decoder. If it rejects the value, throws what `toError` makes of that. */
+export function decode<Value>(decoder: Decoder<Value>, value: unknown, toError: (error: DecodeError) => Error): Value {
+  try {
+    return decoder(value)
+  } catch (error) {
+    throw error instanceof DecodeError ? toError(error) : error
+  }
+}
+
+/** Converts a value to the JSON that the decoder reads. */
+export const encode = <Value>(decoder: Decoder<Value>, value: Value): unknown =>
+  decoder.encode === undefined ? value : decoder.encode(value)
+
+export const anything: Decoder<unknown> = value => value
+
+export const string: Decoder<string> = value => {
+  if (typeof value === 'string') return value
+  throw new Mismatch('a string', value)
+}
+
+/** A finite number. */
+export const number: Decoder<number> = value => {
+  if (typeof value === 'number' && Number.isFinite(value)) return value
+  throw new Mismatch('a number', value)
+}
+
+/** A safe integer. */
+export const integer: Decoder<number> = value => {
+  if (typeof value === 'number' && Number.isSafeInteger(value)) return value
+  throw new Mismatch('a whole number', value)
+}
+
+export const boolean: Decoder<boolean> = value => {
+  if (typeof value === 'boolean') return value
+  throw new Mismatch('true or false', value)
+}
+
+export const oneOf =
+  <const Value>(...allowed: readonly Value[]): Decoder<Value> =>
+  value => {
+    const found = allowed.find(one => one === value)
+    if (found !== undefined) return found
+    throw new Mismatch(`one of ${allowed.join(', ')}`, value)
+  }
+
+/** Accepts only the results of `decoder` that pass the test. `expected` describes them. */
+export const checked =
+  <Value>(decoder: Decoder<Value>, expected: string, test: (value: Value) => boolean): Decoder<Value> =>
+  value => {
+    const decoded = decoder(value)
+    if (test(decoded)) return decoded
+    throw new Mismatch(expected, value)
+  }
+
+/** For a field that may be missing. */
+export const withDefault =
+  <Value, const Default>(decoder: Decoder<Value>, fallback: Default): Decoder<Value | Default> =>
+  value =>
+    value === undefined ? fallback : decoder(value)
+
+export const optional = <Value>(decoder: Decoder<Value>): Decoder<Value | undefined> => withDefault(decoder, undefined)
+
+/** Like {@link withDefault}, but the fallback also replaces a value that `decoder` rejects. */
+export const orElse =
+  <Value, const Fallback>(decoder: Decoder<Value>, fallback: Fallback): Decoder<Value | Fallback> =>
+  value => {
+    try {
+      return value === undefined ? fallback : decoder(value)
+    } catch (error) {
+      if (error instanceof DecodeError) return fallback
+      throw error
+    }
+  }
+
+/** Treats an invalid value like a missing one. */
+export const ifValid = <Value>(decoder: Decoder<Value>): Decoder<Value | undefined> => orElse(decoder, undefined)
+
+/** Items beyond `maxItems` are ignored. */
+export function list<Item>(item: Decoder<Item>, maxItems = Infinity): Decoder<readonly Item[]> {
+  const decodeList = (value: unknown): readonly Item[] => {
+    if (!Array.isArray(value)) throw new Mismatch('a list', value)
+    const items = new Array<Item>(Math.min(value.length, maxItems))
+    let at = 0
+    try {
+      for (; at < items.length; at++) items[at] = item(value[at])
+    } catch (error) {
+      throw within(at, error)
+    }
+    return items
+  }
+  if (item.encode === undefined) return decodeList
+  return Object.assign(decodeList, { encode: (items: readonly Item[]) => items.map(one => encode(item, one)) })
+}
+
+/** An object with arbitrary keys. */
+export const map =
+  <Value>(member: Decoder<Value>): Decoder<Readonly<Record<string, Value>>> =>
+  value => {
+    if (!isObject(value)) throw new Mismatch('an object', value)
+    return mapValues(value, (one, key) => decodeMember(member, one, key))
+  }
+
+/** An object with known keys. Other keys are ignored, and the result has no field whose value is undefined. */
+export function object<Fields extends FieldDecoders>(fields: Fields): Decoder<DecodedObject<Fields>> {
+  const members = Object.entries<Decoder<unknown>>(fields).map(([name, decoder]) => ({
+    name,
+    key: decoder.key ?? name,
+    decoder,
+  }))
+  const decodeObject = (value: unknown): DecodedObject<Fields> => {
+    if (!isObject(value)) throw new Mismatch('an object', value)
+    const decoded: Record<string, unknown> = {}
+    for (const { name, key, decoder } of members) {
+      const member = decodeMember(decoder, value[key], key)
+      if (member !== undefined) decoded[name] = member
+    }
+    return decoded as DecodedObject<Fields>
+  }
+  if (members.every(({ name, key, decoder }) => name === key && decoder.encode === undefined)) return decodeObject
+  const encodeObject = (value: Readonly<Record<string, unknown>>): unknown =>
+    Object.fromEntries(
+      members
+        .filter(({ name }) => value[name] !== undefined)
+        .map(({ name, key, decoder }) => [key, encode(decoder, value[name])]),
+    )
+  return Object.assign(decodeObject, { encode: encodeObject })
+}
+
+/** A field of an {@link object} that has another key in JSON. It must be the field's outermost decoder. */
+export const renamed = <Value>(key: string, decoder: Decoder<Value>): Decoder<Value> =>
+  Object.assign((value: unknown) => decoder(value), decoder, { key })
+
+/** Decodes the member of an object, and adds its key to the path of an error. */
+export function decodeMember<Value>(decoder: Decoder<Value>, value: unknown, key: string): Value {
+  try {
+    return decoder(value)
+  } catch (error) {
+    throw within(key, error)
+  }
+}
