@@ -36,6 +36,9 @@ export class WaitingClients {
 
   /** Calls `wake` and resolves with each client's response time in milliseconds, in order of arrival. */
   async timeResponses(wake: () => Promise<unknown>): Promise<readonly number[]> {
+    // The agent closes unused connections once they are as many as its free file descriptors.
+    if (this.#sockets.some(socket => socket.destroyed))
+      throw new Error(`a connection was closed; raise ulimit -n to ${3 * this.#sockets.length}`)
     const times: number[] = []
     const startedAt = performance.now()
     const all = new Promise<void>(resolve => {
