@@ -1,5 +1,4 @@
-import { runInSlices, sliceSize } from '../lib/async/in-slices.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { runInSlices, sliceSize, nextSlice } from '../lib/async/in-slices.js'
 import type { Clock } from '../lib/async/clock.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { errorCode, MusterError } from '../lib/errors.js'
@@ -176,7 +175,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
         if (!isWrite(plan)) continue
         bytes = this.#quota?.admit(plan.then, () => writePriority(plan.then, this)) ?? 0
         // Describing a large write takes about as long as planning it.
-        if (plan.then.length > sliceSize) await nextTurn()
+        if (plan.then.length > sliceSize) await nextSlice()
         onCommitted = this.#observer?.(plan.then, cause)
         const { ok, revision } = await this.#commit(store, plan)
         if (ok) onCommitted?.(revision)

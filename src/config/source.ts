@@ -1,7 +1,7 @@
 import { runAtOnce, type Work } from '../lib/async/in-slices.js'
 import type { ConfigLoad } from './config-load.js'
 import { cached } from './decide/computations.js'
-import { deciding, type Decision } from './decide/decide.js'
+import { decide, type Decision } from './decide/decide.js'
 import { lastGoodOf, noMemory, type Memory } from './decide/memory.js'
 import type { Cause } from './decide/occasion.js'
 import { mergeSettings, resolveOn } from './decide/settings/resolve-settings.js'
@@ -41,14 +41,9 @@ export class ConfigSource {
     return this.commit(runAtOnce(this.#decide(this.#disk, 'start', 0)))
   }
 
-  /** Returns what should run. The caller must apply it, because it becomes the last valid version. */
-  load(trigger: Trigger): ConfigLoad {
-    return this.commit(runAtOnce(this.prepare(trigger)))
-  }
-
   /**
-   * The first half of {@link load}. The caller may discard the decision, or commit it before any other. While the work
-   * is interrupted, only loads that read nothing may run.
+   * Decides what should run. The caller may discard the decision, or commit it before any other. While the work is
+   * interrupted, only loads that read nothing may run.
    */
   *prepare(trigger: Trigger): Work<Decision> {
     if (trigger.cause === 'reload') this.#disk = yield* this.#scan('all')
@@ -60,23 +55,22 @@ export class ConfigSource {
     return memory === this.#memory ? decision : runAtOnce(this.#decide(this.#disk, trigger.cause, trigger.now))
   }
 
+  /** The caller must apply the result, because it becomes the last valid version. */
   commit({ memory, writes, load }: Decision): ConfigLoad {
     this.#memory = memory
     for (const { key, text } of writes) this.#input.lastGood.set(key, text)
     return load
   }
 
-  /** Returns what a requested reload would, and changes nothing. */
-  plan(now: number): ConfigLoad {
-    return runAtOnce(this.planning(now))
-  }
-
-  /** {@link plan} as work that any load may interrupt. It then starts again, and does not yield a second time. */
-  *planning(now: number): Work<ConfigLoad> {
+  /**
+   * Returns what a requested reload would, and changes nothing. If a load interrupts the work, it starts again, and
+   * does not yield a second time.
+   */
+  *plan(now: number): Work<ConfigLoad> {
     const memory = this.#memory
     const { load } = yield* this.#decide(yield* this.#scan('all'), 'reload', now)
     yield
-    return memory === this.#memory ? load : this.plan(now)
+    return memory === this.#memory ? load : runAtOnce(this.plan(now))
   }
 
   /** The config paths that are directories, and the other directories that their symbolic links point into. */
@@ -119,6 +113,6 @@ export class ConfigSource {
   #decide(disk: Disk, cause: Cause, now: number): Work<Decision> {
     let known: ReadonlySet<string> | undefined
     const knownServices = (): ReadonlySet<string> => (known ??= new Set(this.#input.knownServices?.()))
-    return deciding(this.#memory, disk, { cause, now, knownServices }, this.#compute)
+    return decide(this.#memory, disk, { cause, now, knownServices }, this.#compute)
   }
 }

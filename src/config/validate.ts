@@ -78,7 +78,7 @@ function firstScan(input: ConfigInput, cache?: LoadCache): Disk {
 
 function firstLoad(disk: Disk, compute?: Computations): FirstLoad {
   const none = new Set<string>()
-  const { load } = decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none }, compute)
+  const { load } = runAtOnce(decide(noMemory, disk, { cause: 'start', now: 0, knownServices: () => none }, compute))
   return { ...load, contents: disk.files.map(({ content }) => content) }
 }
 

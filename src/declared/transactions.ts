@@ -1,13 +1,11 @@
 import type { CatalogCommand, CatalogReads, Plan, PlannedWrite } from '../catalog/index.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { yieldIfDue } from '../lib/async/in-slices.js'
 import type { Change } from './kind.js'
 
 /** Maximum changes in one transaction: few enough to plan and to apply without a noticeable pause. */
 const maxChanges = 2000
 /** Maximum bytes in one transaction, well within what a managed etcd accepts. */
 const maxBytes = 4 * 1024 * 1024
-/** Changes that are planned in one turn of the event loop. */
-const sliceSize = 500
 
 export interface PlannedChanges {
   /** The changes that write something, with as many in each transaction as fit. */
@@ -31,8 +29,8 @@ export async function planChanges(changes: readonly Change[], state: CatalogRead
   const transactions: Change[][] = []
   const rejected: PlannedChanges['rejected'][number][] = []
   let open = { changes: [] as Change[], keys: new Set<string>(), bytes: 0 }
-  for (const [i, change] of changes.entries()) {
-    if (i > 0 && i % sliceSize === 0) await nextTurn()
+  for (const change of changes) {
+    await yieldIfDue()
     const plan = tryPlan(change, state)
     if ('rejection' in plan) rejected.push({ change, error: plan.rejection })
     if ('rejection' in plan || plan.then.length === 0) continue

@@ -1,5 +1,5 @@
 import type { MemberRecord } from '../catalog/index.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { yieldIfDue } from '../lib/async/in-slices.js'
 import { grouped } from '../lib/data/grouped.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import { allowsReads } from '../model/acl/read-permissions.js'
@@ -10,8 +10,6 @@ import { absentSince, canSeeAgent, type FleetFacts } from './facts.js'
 import { affectsFiles, mayBeEarlierFailure, problemText } from './problem-texts.js'
 import type { HeldReport } from './report-table.js'
 import type { Selection, StatusQuery } from './selection.js'
-
-const agentsPerTurn = 500
 
 /** Why the problems of an agent are unknown. */
 const unknownTexts = {
@@ -53,8 +51,8 @@ export async function agentsStatus(
   const problems = new AgentGroups<Omit<FleetProblem, 'Nodes' | 'Since'>>()
   const deployment = new DeploymentComparison(facts, latest, query, selection, authorizer)
   const counts = { Reporting: 0, Differing: 0 }
-  for (const [index, member] of members.entries()) {
-    if (index % agentsPerTurn === agentsPerTurn - 1) await nextTurn()
+  for (const member of members) {
+    await yieldIfDue()
     const { id, name } = member.info
     const held = latest.get(id)
     const absence = whyUnusable(member, authorizer)

@@ -1,5 +1,5 @@
 import { isDeclaredNode, type Instance, type MemberRecord } from '../catalog/index.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { yieldIfDue } from '../lib/async/in-slices.js'
 import { hasWildcard, matchesWildcard } from '../lib/text/wildcard.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import type { AgentGroup } from '../model/fleet-status.js'
@@ -63,7 +63,7 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
     for (const { node } of instances) nodes.add(lower(node.node))
     const where = (hasNodes ? ' on these nodes' : '') + aclNote(authorizer, 'node', 'service')
     if (instances.length === 0) unmatched.push(noMatch(`the service ${JSON.stringify(name)} has no instance${where}`))
-    await nextTurn()
+    await yieldIfDue()
   }
   const isNarrowed = hasNodes || services.size > 0
   const hosted = new Set([...nodes].flatMap(node => facts.catalog.services.ofNode(node).map(({ name }) => lower(name))))
@@ -94,7 +94,7 @@ async function selectNodes({ catalog }: FleetFacts, authorizer: AclAuthorizer, s
       unmatched.push(noMatch(`no agent matches ${JSON.stringify(selector)}${aclNote(authorizer, 'node')}`))
     else if (members.every(({ state }) => state === 'left'))
       unmatched.push({ Code: 'stopped', Message: 'the agent has stopped', Nodes })
-    if (isPattern) await nextTurn()
+    await yieldIfDue()
   }
   return { nodes, unmatched }
 }

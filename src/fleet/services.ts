@@ -1,5 +1,5 @@
 import { isPassing, worstStatus, type CatalogReads, type Check, type Instance } from '../catalog/index.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { yieldIfDue } from '../lib/async/in-slices.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import { isMaintenanceCheck } from '../model/catalog/health.js'
 import type { AgentGroup, ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
@@ -7,7 +7,6 @@ import { timeText, type FleetFacts } from './facts.js'
 import type { Selection } from './selection.js'
 import { withoutRequestSecrets } from '../lib/text/request-secrets.js'
 
-const instancesPerTurn = 2000
 const maxOutputLength = 200
 
 /** Worst first. An instance in maintenance has that state whatever its checks say. */
@@ -54,15 +53,11 @@ export async function servicesByHealth(
     selection?.hasService(name) !== false && authorizer.allows('service', 'read', name)
   const hasNode = (name: string) => selection?.hasNode(name) !== false && authorizer.allows('node', 'read', name)
   const services: ServiceHealth[] = []
-  let counted = 0
   for (const { name } of [...catalog.services.names()]) {
     if (selection?.hasInstanceOf(name) === false || !hasService(name)) continue
-    const all = catalog.health.instances(name)
-    const instances = all.filter(({ node }) => hasNode(node.node))
+    const instances = catalog.health.instances(name).filter(({ node }) => hasNode(node.node))
     if (instances.length > 0) services.push({ name, instances, ...instanceCounts(instances, onlyPassing) })
-    if ((counted += all.length) < instancesPerTurn) continue
-    counted = 0
-    await nextTurn()
+    await yieldIfDue()
   }
   // A service whose only machine was shut down is no longer in the catalog, but it is down.
   for (const { name, node, revision } of catalog.services.removed()) {

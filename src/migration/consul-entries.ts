@@ -7,7 +7,7 @@ import { MusterError, errorMessage } from '../lib/errors.js'
 import { text } from '../lib/data/field-values.js'
 import { grouped } from '../lib/data/grouped.js'
 import { serfHealthCheckId } from '../model/catalog/health.js'
-import { nextTurn } from '../lib/async/next-turn.js'
+import { yieldIfDue } from '../lib/async/in-slices.js'
 import { isObject, type Fields } from '../lib/data/plain-data.js'
 import { consulType, readConsulRecord, type ConsulRecord } from '../backup/index.js'
 import { openMemoryStore } from '../store/index.js'
@@ -161,12 +161,9 @@ interface ImportJob {
   readonly leftOut: SkippedRecordList
 }
 
-/** Objects to import per event loop turn, so the agent stays responsive. */
-const recordsPerTurn = 64
-
 async function importRecords({ type, importer, records, context, catalog, leftOut }: ImportJob): Promise<void> {
-  for (const [i, record] of records.entries()) {
-    if (i % recordsPerTurn === recordsPerTurn - 1) await nextTurn()
+  for (const record of records) {
+    await yieldIfDue()
     const fields = readRecord(record)
     const reason = tenancySkipReason(fields) ?? (await tryExecute(catalog, importer.toCommand(fields, context)))
     if (reason !== undefined) {

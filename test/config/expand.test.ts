@@ -10,6 +10,7 @@ import { withoutRequestSecrets } from '../../src/lib/text/request-secrets.js'
 import fc from '../support/fast-check.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
+import { planAtOnce } from './at-once.js'
 
 const env = { NAME: 'web', EMPTY: '', PORT: '8080', YES: 'true', INNER: '${NAME}$$' }
 const read = (service: object, variables: Record<string, string> = env) =>
@@ -118,7 +119,7 @@ t.test("a reload rereads each file that ${file:...} refers to, and never persist
   const first = service()
   t.equal(service(), first, 'an unchanged entry is the same object')
   fs.writeFileSync(file, 'second')
-  t.equal(service(conf.source.plan(0))?.definition.token, 'second')
+  t.equal(service(planAtOnce(conf.source, 0))?.definition.token, 'second')
   t.equal(service()?.definition.token, 'second')
   fs.rmSync(file)
   const broken = conf.load()

@@ -7,6 +7,7 @@ import { isBlankText } from '../../src/config/read/blank-text.js'
 import { needs, needsSymlinks } from '../support/needs.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
+import { loadAtOnce, planAtOnce } from './at-once.js'
 
 // A config file that is empty, half written or temporarily missing must not remove services or checks.
 
@@ -41,7 +42,7 @@ for (const [kind, text] of [
     t.strictSame(states(emptied), ['checks.json applied', 'web.json last-good'])
     t.strictSame(findings(emptied), ['web.json:1:1 warning empty-file'], "the service's check causes no error")
     t.strictSame(services(conf.load()), ['web:1'], 'an explicit reload retains the service too')
-    t.strictSame(services(conf.source.plan(0)), ['web:1'])
+    t.strictSame(services(planAtOnce(conf.source, 0)), ['web:1'])
     const restarted = conf.restart().start()
     t.strictSame(services(restarted), ['web:1'])
     t.ok(restarted.mayStart)
@@ -73,11 +74,11 @@ for (const [name, text, comment] of [
     conf.load()
     conf.write(name, `${comment} ${text}`)
     t.strictSame(outcome(conf.onEvent([name])), retained)
-    t.strictSame(outcome(conf.source.load({ cause: 'timer', now: 60_000 })), retained)
+    t.strictSame(outcome(loadAtOnce(conf.source, { cause: 'timer', now: 60_000 })), retained)
     t.strictSame(outcome(conf.restart().start()), retained)
-    t.strictSame(outcome(conf.source.plan(60_000)), removed)
+    t.strictSame(outcome(planAtOnce(conf.source, 60_000)), removed)
     t.strictSame(outcome(conf.load()), removed)
-    t.strictSame(outcome(conf.source.load({ cause: 'timer', now: 61_000 })), removed)
+    t.strictSame(outcome(loadAtOnce(conf.source, { cause: 'timer', now: 61_000 })), removed)
     t.strictSame(outcome(conf.restart().start()), removed)
     conf.write(name, `${comment} another comment`)
     t.strictSame(outcome(conf.onEvent([name], 62_000)), removed)
@@ -110,9 +111,13 @@ t.test('a config file that is removed and recreated empty does not fall back to 
   const source = conf.restart()
   source.start()
   conf.remove('web.json')
-  t.strictSame(services(source.load({ cause: 'reload', now: 0 })), [], 'removing the file removes the service')
+  t.strictSame(services(loadAtOnce(source, { cause: 'reload', now: 0 })), [], 'removing the file removes the service')
   conf.write('web.json', '')
-  t.strictSame(services(source.load({ cause: 'reload', now: 0 })), [], 'an empty file of that name counts as new')
+  t.strictSame(
+    services(loadAtOnce(source, { cause: 'reload', now: 0 })),
+    [],
+    'an empty file of that name counts as new',
+  )
   t.end()
 })
 
@@ -155,7 +160,7 @@ t.test("a service dropped from an HCL file is removed two seconds after the file
   t.strictSame(services(half), ['a:2', 'b:1'], 'a changed service applies at once')
   t.strictSame([half.waiting, half.wakeAt], [[pathOf('a.hcl')], 2000])
   t.strictSame(states(half), ['a.hcl applied'])
-  t.strictSame(services(source.plan(0)), ['a:2'], 'a preview includes the pending removal')
+  t.strictSame(services(planAtOnce(source, 0)), ['a:2'], 'a preview includes the pending removal')
   t.strictSame(services(at(1999)), ['a:2', 'b:1'])
   const more = at(1999, block('a', 2) + block('c'))
   t.strictSame(services(more), ['a:2', 'b:1', 'c:1'], 'a new service applies at once')
@@ -285,7 +290,7 @@ t.test('file events from a moved or replaced config directory remove no services
     [['b:0', 'web:1'], [`${name}:1:1 error directory-replaced`]],
     'replacing the directory with an empty directory removes nothing either',
   )
-  conf.source.plan(0)
+  planAtOnce(conf.source, 0)
   t.strictSame(services(conf.onEvent(all, 0)), ['b:0', 'web:1'])
   conf.write('a.json', web(2))
   conf.onEvent(all, 0)

@@ -6,6 +6,7 @@ import t from 'tap'
 import { validatePaths } from '../../src/config/index.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
+import { loadAtOnce } from './at-once.js'
 
 const web = (port: number): string => JSON.stringify({ service: { name: 'web', port } })
 
@@ -123,13 +124,13 @@ t.test('a config file named on the command line is watched, and its services sta
   t.equal(source.start().declared.services.get('web')?.definition.port, 1)
   t.strictSame(source.directories, [])
   fs.rmSync(file)
-  const gone = source.load({ cause: 'file-event', changed: new Set([file]), now: 0 })
+  const gone = loadAtOnce(source, { cause: 'file-event', changed: new Set([file]), now: 0 })
   t.equal(gone.declared.services.get('web')?.definition.port, 1, 'the service of the missing file stays')
   t.strictSame(findings(gone), ['web.json:1:1 error missing'])
   fs.writeFileSync(file, web(2))
   t.equal(
-    source.load({ cause: 'file-event', changed: new Set([file]), now: 0 }).declared.services.get('web')?.definition
-      .port,
+    loadAtOnce(source, { cause: 'file-event', changed: new Set([file]), now: 0 }).declared.services.get('web')
+      ?.definition.port,
     2,
   )
   t.end()

@@ -7,6 +7,7 @@ import { needsSymlinks } from '../support/needs.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { seeded } from '../support/seeded.js'
 import { openConf, type Conf } from './support.js'
+import { loadAtOnce } from './at-once.js'
 
 const web = { service: { name: 'web', port: 80 } }
 const acl = { acl: { enabled: true, default_policy: 'deny' } }
@@ -188,7 +189,7 @@ void t.test(
           const persisted = new Map(conf.remembered)
           const isStart = random() < 0.6
           const next = isStart ? conf.restart() : source
-          const { settings, mayStart } = isStart ? next.start() : next.load({ cause: 'reload', now: 0 })
+          const { settings, mayStart } = isStart ? next.start() : loadAtOnce(next, { cause: 'reload', now: 0 })
           if (settings === undefined || (isStart && !mayStart)) {
             // A start that fails persists nothing.
             conf.remembered.clear()

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import t from 'tap'
 import { findings, openConf } from './support.js'
+import { loadAtOnce } from './at-once.js'
 
 t.test('REVISION is one trimmed line, and is never configuration', async t => {
   const conf = openConf(t, { 'web.json': { service: { name: 'web' } } }, ['-dev'], { format: 'json' })
@@ -33,7 +34,7 @@ t.test('a new revision is loaded together with the edits whose events were lost'
   t.strictSame(conf.source.listDifferences(), [conf.path('REVISION')], 'polling finds it')
   conf.write('b.json', { service: { name: 'added' } })
   t.strictSame(
-    conf.source.load({ cause: 'timer', now: 0 }).revisionFiles,
+    loadAtOnce(conf.source, { cause: 'timer', now: 0 }).revisionFiles,
     [],
     'a load that reads no file does not read it',
   )

@@ -6,6 +6,7 @@ import { difference, settingsDifference } from '../../src/config/index.js'
 import { runAtOnce } from '../../src/lib/async/in-slices.js'
 import { needsSymlinks } from '../support/needs.js'
 import { findings, openConf, states } from './support.js'
+import { planAtOnce } from './at-once.js'
 
 const web = (port: number): unknown => ({ service: { name: 'web', port } })
 
@@ -351,7 +352,7 @@ t.test('a config directory that disappears is an error and removes no services',
 t.test('a dry run that a load interrupts shows what is on disk after that load', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.load()
-  const planning = conf.source.planning(0)
+  const planning = conf.source.plan(0)
   t.equal(planning.next().done, false)
   conf.change({ 'a.json': web(2) })
   t.equal(runAtOnce(planning).declared.services.get('web')?.definition.port, 2)
@@ -363,7 +364,7 @@ t.test('a dry run of a config load returns the new services and settings without
   const before = conf.load()
   conf.write('a.json', web(2))
   conf.write('agent.json', { log_level: 'ERR' })
-  const preview = conf.source.plan(0)
+  const preview = planAtOnce(conf.source, 0)
   t.equal(preview.declared.services.get('web')?.definition.port, 2)
   t.equal(preview.settings?.log.level, 'error')
   t.equal(conf.remembered.get(conf.path('a.json')), JSON.stringify(web(1)))

@@ -5,6 +5,7 @@ import { parseFlags } from '../../src/lib/process/flags.js'
 import { agentFlags, ConfigSource, configPaths } from '../../src/config/index.js'
 import type { ConfigLoad, LastGoodStore, SourceInput } from '../../src/config/index.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
+import { loadAtOnce } from './at-once.js'
 
 /** A folder of configuration files that a test changes, and a source that reads it. */
 export interface Conf {
@@ -71,7 +72,7 @@ export function openConf(
   const source = open()
   let isStarted = false
   const load = (): ConfigLoad => {
-    if (isStarted) return source.load({ cause: 'reload', now: 0 })
+    if (isStarted) return loadAtOnce(source, { cause: 'reload', now: 0 })
     isStarted = true
     return source.start()
   }
@@ -79,7 +80,8 @@ export function openConf(
     ...conf,
     source,
     load,
-    onEvent: (names, now = 0) => source.load({ cause: 'file-event', changed: new Set(names.map(conf.path)), now }),
+    onEvent: (names, now = 0) =>
+      loadAtOnce(source, { cause: 'file-event', changed: new Set(names.map(conf.path)), now }),
     restart: open,
     change: changed => {
       for (const [name, content] of Object.entries(changed)) {

@@ -1,6 +1,7 @@
 import type { Test } from 'tap'
 import type { ConfigLoad } from '../../src/config/index.js'
 import { openConf } from './support.js'
+import { loadAtOnce, planAtOnce } from './at-once.js'
 
 type Files = Readonly<Record<string, unknown>>
 
@@ -26,19 +27,21 @@ export function watchedConf(t: Test, files: Files, onLoad: (load: ConfigLoad) =>
     write,
     change: (changed: Files): ConfigLoad => {
       write(changed)
-      return loaded(source.load({ cause: 'file-event', changed: new Set(Object.keys(changed).map(conf.path)), now }))
+      return loaded(
+        loadAtOnce(source, { cause: 'file-event', changed: new Set(Object.keys(changed).map(conf.path)), now }),
+      )
     },
     wait: (ms: number): ConfigLoad => {
       const end = now + ms
       while (load.wakeAt !== undefined && load.wakeAt <= end) {
         now = Math.max(load.wakeAt, now + 1)
-        loaded(source.load({ cause: 'file-event', changed: new Set(load.waiting), now }))
+        loaded(loadAtOnce(source, { cause: 'file-event', changed: new Set(load.waiting), now }))
       }
       now = end
       return load
     },
-    reload: (): ConfigLoad => loaded(source.load({ cause: 'reload', now })),
-    plan: (): ConfigLoad => source.plan(now),
+    reload: (): ConfigLoad => loaded(loadAtOnce(source, { cause: 'reload', now })),
+    plan: (): ConfigLoad => planAtOnce(source, now),
     restart: (): ConfigLoad => loaded((source = conf.restart()).start()),
   }
 }

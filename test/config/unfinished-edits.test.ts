@@ -3,6 +3,7 @@ import t from 'tap'
 import type { ConfigLoad } from '../../src/config/index.js'
 import { openConf, states } from './support.js'
 import { watchedConf } from './timed-conf.js'
+import { loadAtOnce, planAtOnce } from './at-once.js'
 
 const web = { service: { name: 'web' } }
 const db = { service: { name: 'db' } }
@@ -21,13 +22,13 @@ t.test('neither a preview nor a load without paths applies an edit', async t => 
   const stored = [...conf.remembered]
   conf.write('a.json', { service: { name: 'api' } })
   conf.remove('b.json')
-  t.equal(ids(conf.source.plan(0)), 'api')
-  const load = conf.source.load({ cause: 'timer', now: 0 })
+  t.equal(ids(planAtOnce(conf.source, 0)), 'api')
+  const load = loadAtOnce(conf.source, { cause: 'timer', now: 0 })
   t.strictSame([ids(load), load.waiting, load.savedFiles.size, [...conf.remembered]], ['db web', [], 0, stored])
   fs.renameSync(conf.folder, `${conf.folder}-away`)
   conf.load()
   fs.renameSync(`${conf.folder}-away`, conf.folder)
-  t.equal(ids(conf.source.load({ cause: 'timer', now: 0 })), 'db web', 'after a path error')
+  t.equal(ids(loadAtOnce(conf.source, { cause: 'timer', now: 0 })), 'db web', 'after a path error')
   t.strictSame([...conf.load().savedFiles], [conf.path('a.json')])
 })
 
@@ -71,7 +72,7 @@ t.test('a rejected file is loaded without a read when the API registers its serv
   const conf = openConf(t, { 'c.json': checkOf('web') }, [], { knownServices: () => known })
   t.strictSame([...conf.load().undeclaredServices.keys()], ['web'])
   known.push('web')
-  const load = conf.source.load({ cause: 'timer', now: 0 })
+  const load = loadAtOnce(conf.source, { cause: 'timer', now: 0 })
   t.strictSame([ids(load), codes(load)], ['c', 'undeclared-service'])
 })
 

@@ -3,6 +3,7 @@ import t from 'tap'
 import type { ConfigLoad } from '../../src/config/index.js'
 import fc from '../support/fast-check.js'
 import { openConf } from './support.js'
+import { planAtOnce } from './at-once.js'
 
 const service = (name: string, more: object = {}) => ({ service: { name, check: { ttl: '1m' }, ...more } })
 
@@ -42,7 +43,7 @@ t.test('a plan predicts the result of a reload', t => {
         conf.write(name, value ?? '')
         if (value === undefined) conf.remove(name)
       }
-      const expected = outcome(conf.source.plan(0))
+      const expected = outcome(planAtOnce(conf.source, 0))
       assert.deepEqual(outcome(conf.load()), expected)
     }),
     { numRuns: 400, endOnFailure: true },

@@ -22,6 +22,7 @@ import { version } from '../../src/version.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
+import { loadAtOnce } from '../config/at-once.js'
 
 /** Files by path within a server's directory, in which `conf` is loaded. Undefined removes a file or directory. */
 export type Files = Readonly<Record<string, unknown>>
@@ -162,7 +163,13 @@ export class TestServer {
   #load(isExplicit: boolean, changed?: ReadonlySet<string>) {
     const now = this.datacenter.clock.monotonic()
     const trigger: Trigger = changed === undefined ? { cause: 'reload', now } : { cause: 'file-event', changed, now }
-    const { declared, settings, files = [], diagnostics, isDelayed } = this.#source?.load(trigger) ?? {}
+    const {
+      declared,
+      settings,
+      files = [],
+      diagnostics,
+      isDelayed,
+    } = (this.#source && loadAtOnce(this.#source, trigger)) ?? {}
     if (declared === undefined || settings === undefined) throw new Error(JSON.stringify(diagnostics))
     return { declared, settings, files, isExplicit, isDelayed }
   }

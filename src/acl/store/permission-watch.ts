@@ -2,7 +2,7 @@ import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError } from '../../lib/errors.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { pause } from '../../lib/async/pause.js'
 import type { CatalogReads } from '../../catalog/api.js'
 
@@ -16,7 +16,6 @@ export interface PermissionWatchOptions {
 
 /** Milliseconds between checks. Polling detects expiry, and changes to tokens that another agent resolves. */
 const intervalMs = { min: 50, poll: 1000 }
-const tokensPerTurn = 100
 /** The fingerprint used for a token that no longer exists. */
 const revoked = ''
 
@@ -79,8 +78,8 @@ export class PermissionWatch {
   }
 
   async #checkAll(): Promise<void> {
-    for (const [at, secret] of [...this.#listeners.keys()].entries()) {
-      if ((at + 1) % tokensPerTurn === 0) await nextTurn()
+    for (const secret of [...this.#listeners.keys()]) {
+      await yieldIfDue()
       // Not awaited: a token that needs an RPC must not delay the others.
       void this.#check(secret)
     }

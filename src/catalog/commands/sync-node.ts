@@ -1,6 +1,5 @@
 import { unrestrictedCaller } from '../../policy/index.js'
-import { sliceSize } from '../../lib/async/in-slices.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { sliceSize, nextSlice } from '../../lib/async/in-slices.js'
 import { MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -99,7 +98,7 @@ export async function pushNode(
   readonly denials: readonly DeniedSyncEntry[]
 }> {
   // Building or decoding a large request has taken about as long as planning it will.
-  if (request.put.services.length + request.put.checks.length > sliceSize) await nextTurn()
+  if (request.put.services.length + request.put.checks.length > sliceSize) await nextSlice()
   let writes = 0
   for (let currentLimits = limits; ;) {
     try {

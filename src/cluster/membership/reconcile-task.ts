@@ -11,7 +11,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { hours, type Duration } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
@@ -35,9 +35,6 @@ export const leftMemberTtl = hours(24)
 const interval = 60_000
 
 const restored = { reason: 'the leader matches the catalog to the list of members' }
-
-/** Number of members reconciled per event loop turn, which takes a few milliseconds. */
-const membersPerTurn = 100
 
 /**
  * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and
@@ -73,8 +70,8 @@ async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
 /** Runs one pass of {@link reconcileTask}. */
 export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, log } = deps
-  for (const [at, { info }] of catalog.members.all().entries()) {
-    if ((at + 1) % membersPerTurn === 0) await nextTurn()
+  for (const { info } of catalog.members.all()) {
+    await yieldIfDue()
     if (signal.aborted) return
     // It may have changed since the list was made.
     const member = catalog.members.get(info.id)

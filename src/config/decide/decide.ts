@@ -1,4 +1,4 @@
-import { runAtOnce, type Work } from '../../lib/async/in-slices.js'
+import { type Work } from '../../lib/async/in-slices.js'
 import { defaultOutputSize } from '../complete/entries.js'
 import type { ConfigLoad } from '../config-load.js'
 import type { Disk } from '../disk/disk.js'
@@ -26,13 +26,11 @@ export interface Decision {
   readonly writes: readonly Write[]
 }
 
-/** Decides which version of each file runs, with which settings, and what is wrong. Changes none of its inputs. */
-export function decide(memory: Memory, disk: Disk, occasion: Occasion, compute: Computations = uncached): Decision {
-  return runAtOnce(deciding(memory, disk, occasion, compute))
-}
-
-/** {@link decide} as work that may be interrupted between its stages. */
-export function* deciding(memory: Memory, disk: Disk, occasion: Occasion, compute: Computations): Work<Decision> {
+/**
+ * Decides which version of each file runs, with which settings, and what is wrong. Changes none of its inputs, and may
+ * be interrupted between its stages.
+ */
+export function* decide(memory: Memory, disk: Disk, occasion: Occasion, compute = uncached): Work<Decision> {
   const { cause, now } = occasion
   const moment = momentAt(now, cause !== 'start' && cause !== 'reload', memory.deployment)
 

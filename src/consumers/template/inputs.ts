@@ -5,7 +5,7 @@ import { maxStringBytes } from '../../lib/go-template/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { readBytes, type TemplateFilePoller } from './file-poller.js'
 import type { TemplateQuery } from './queries/query.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { Input } from './input.js'
 import { watchQuery, type RetryPolicy, type TemplateApiResponse } from './watch-query.js'
@@ -123,7 +123,7 @@ export class Inputs {
         signal.throwIfAborted()
         await waitAtMost(this.#clock, concurrentReads.ms, send().then(resolve, reject))
         // A server responds to its own templates without any I/O.
-        await nextTurn()
+        await yieldIfDue()
       }
       this.#reads.add(read, { priority: -position }).catch(reject)
     })

@@ -1,5 +1,6 @@
 import type { TemplateDefinition } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { nextSlice } from '../../lib/async/in-slices.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { fail, TemplateError, toText, type Pausable } from '../../lib/go-template/index.js'
 import { platform } from '../../lib/platform/index.js'
@@ -25,8 +26,6 @@ export interface RendererDeps {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly connectionEnv?: () => RendererDeps['env']
   readonly nodeName: string | undefined
-  /** Resolves in a later turn of the event loop, to one caller per turn. */
-  readonly yieldToEventLoop: () => Promise<void>
 }
 
 export interface RenderFailure {
@@ -137,7 +136,7 @@ export class Renderer {
   async #execute(steps: Pausable<string>): Promise<string | TemplateError | undefined> {
     try {
       for (;;) {
-        await this.#deps.yieldToEventLoop()
+        await nextSlice('templates')
         if (this.#isClosed) return undefined
         const step = steps.next()
         if (step.done === true) return step.value

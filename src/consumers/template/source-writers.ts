@@ -1,13 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Clock } from '../../lib/async/clock.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { readSignature, signatureOf } from '../../lib/fs/file-signature.js'
 import { tryListFolder } from '../../lib/fs/folder.js'
 import { platform } from '../../lib/platform/index.js'
-
-/** Descriptors that are examined in one turn of the event loop. */
-const batchSize = 500
 
 let lastScan: Promise<unknown> = Promise.resolve()
 let nextScan: Promise<ReadonlyMap<string, readonly string[]>> | undefined
@@ -16,10 +14,9 @@ let nextScan: Promise<ReadonlyMap<string, readonly string[]>> | undefined
 async function scan(): Promise<ReadonlyMap<string, readonly string[]>> {
   nextScan = undefined
   const found = new Map<string, string[]>()
-  let count = 0
   for (const pid of platform.files.listKernelFolder('/proc').filter(name => /^\d+$/.test(name)))
     for (const descriptor of tryListFolder(`/proc/${pid}/fd`)) {
-      if (++count % batchSize === 0) await nextTurn()
+      await yieldIfDue()
       const link = `/proc/${pid}/fd/${descriptor}`
       try {
         const target = fs.readlinkSync(link)

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import type { DeclaredTemplate } from '../../config/index.js'
 import type { Timer } from '../../lib/async/clock.js'
+import { nextSlice } from '../../lib/async/in-slices.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { TemplateStatus } from '../../model/consumers/templates.js'
@@ -108,7 +109,7 @@ export class TemplateJob {
     if (definition.source !== '') deps.sources?.watch(definition.source, this.readSource, signal, sourceEditMs)
     this.#startPass(async () => {
       await predecessor
-      await deps.yieldToEventLoop()
+      await nextSlice('templates')
       if (signal.aborted) return
       if (deps.print === undefined) this.#writer.resumeCommand()
       await this.#render()

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import PQueue from 'p-queue'
 import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/index.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { nextSlice } from '../../lib/async/in-slices.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import { noSecrets } from '../../lib/text/secret-values.js'
 import type { TemplatePreview, TemplateStatus } from '../../model/consumers/templates.js'
@@ -20,10 +20,7 @@ import { TemplateJob, type JobDeps, type OutputRecords } from './template-job.js
 export interface TemplatesOptions
   extends
     CommandsDeps,
-    Omit<
-      JobDeps,
-      'inputs' | 'commands' | 'rounds' | 'sources' | 'goodSources' | 'disk' | 'yieldToEventLoop' | keyof CommandsDeps
-    > {
+    Omit<JobDeps, 'inputs' | 'commands' | 'rounds' | 'sources' | 'goodSources' | 'disk' | keyof CommandsDeps> {
   readonly api: TemplateApi
   /** Called once the commands of a change have run, with the monotonic time of its last write. */
   readonly onChanged?: (writtenAt: number) => void
@@ -51,7 +48,6 @@ export class Templates {
     const { api, clock, retry = defaultRetry, secrets = noSecrets, watchesSources } = options
     const files = new TemplateFilePoller(clock)
     const commands = new Commands(options)
-    let lastYield = Promise.resolve()
     this.#baselines = options.baselines
     this.#failovers = options.failovers
     this.#deps = {
@@ -62,7 +58,6 @@ export class Templates {
       sources: watchesSources ? files : undefined,
       goodSources: new LastGoodSources(options.lastGood),
       disk: new PQueue({ concurrency: 8 }),
-      yieldToEventLoop: () => (lastYield = lastYield.then(nextTurn)),
     }
   }
 
@@ -135,7 +130,7 @@ export class Templates {
     const previews: Promise<TemplatePreview>[] = []
     const diagnostics: Diagnostic[] = []
     for (const [destination, declared] of desired) {
-      await this.#deps.yieldToEventLoop()
+      await nextSlice('templates')
       const job = this.#jobs.get(destination)
       const compiled = compileTemplate(declared)
       if (compiled instanceof TemplateError) diagnostics.push(...templateDiagnostics(declared))

@@ -11,14 +11,11 @@ import {
   type KeyFileEntry,
   type KeySource,
 } from '../../config/index.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
 import { identityIn, signatureOf } from '../../lib/fs/file-signature.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
 import { hashOf } from '../digest.js'
-
-/** Entries that are read in one turn of the event loop. */
-const sliceSize = 100
 
 /**
  * What was found under a name. `signature` changes whenever the file or directory changes. For an error it is '', so
@@ -56,7 +53,6 @@ export class FileIndex {
   /** Reads a name again. If it is a directory, only the files whose metadata has changed are read. */
   async read(name: string): Promise<void> {
     const gone = new Set([name, ...this.#order.below(name === '' ? '' : `${name}/`)])
-    let count = 0
     for (const entry of name === '' ? listKeyFiles(this.#source) : walkKeyFiles(this.#source, name)) {
       if (name !== '' && entry.name === name && isOtherSpelling(entry)) break
       gone.delete(entry.name)
@@ -65,7 +61,7 @@ export class FileIndex {
       if (entry.type !== 'file' || entry.name === name || known?.signature !== entrySignature(entry))
         this.#set(entry.name, this.#load(entry))
       if (name !== '' && sizeError(this.#source, this.found.size - 1, this.#bytes) !== undefined) return this.read('')
-      if (++count % sliceSize === 0) await nextTurn()
+      await yieldIfDue()
     }
     for (const one of gone) this.#set(one, undefined)
   }

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { KeySource } from '../../config/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage } from '../../lib/errors.js'
@@ -129,12 +130,11 @@ export class KeyFiles {
       const { errors, links } = this.#index
       const names = errors.has('') ? [''] : new Set([...this.#changed, ...links, ...errors.keys()])
       this.#changed.clear()
-      let count = 0
       for (const name of names) {
         if (this.#isClosed) return
         if (name === '') this.#watcher?.watchRoot(this.source.path)
         await this.#index.read(name)
-        if (++count % 100 === 0) await nextTurn()
+        await yieldIfDue()
       }
       await nextTurn()
     } while (this.#changed.size > 0 && clock.monotonic() < deadline)

@@ -1,9 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { nextTurn } from '../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../lib/async/in-slices.js'
 import type { SourceFile } from '../layout/file-source.js'
-
-const filesPerTurn = 200
 
 /** Creates a directory with these files. Their modes ignore the umask, since a copy may preserve them. */
 export async function writeFiles(
@@ -20,8 +18,8 @@ export async function writeFiles(
     directories.add(directory)
   }
   createDirectory(root)
-  for (const [at, [name, file]] of [...files].entries()) {
-    if (at % filesPerTurn === filesPerTurn - 1) await nextTurn()
+  for (const [name, file] of files) {
+    await yieldIfDue()
     signal.throwIfAborted()
     const destination = path.join(root, name)
     createDirectory(path.dirname(destination))

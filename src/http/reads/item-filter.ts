@@ -1,8 +1,7 @@
 import { aborted } from '../request/aborted.js'
-import { sliceSize } from '../../lib/async/in-slices.js'
+import { hasTimeLeft, nextSlice, sliceSize } from '../../lib/async/in-slices.js'
 import { Meter, compileFilter, filterTooCostly } from '../../lib/filter/index.js'
 import { selectors } from './selectors.js'
-import { TimeSlicer, type SlicedWork } from './time-slicer.js'
 import type { ResponseContent } from '../response/body-serializer.js'
 import { itemBytes, type QueueMemory } from '../response/work-queue.js'
 import type { RequestQuery } from '../request/query.js'
@@ -15,19 +14,15 @@ export type FilterItemType = keyof typeof selectors
  */
 const maxCpuMicros = 1_000_000
 
-/** The runtime for filters: a shared scheduler, a clock in milliseconds, and the CPU time used in microseconds. */
+/** The runtime for filters: the memory for those that wait, and the CPU time used in microseconds. */
 export interface FilterWork {
-  readonly slicer: TimeSlicer
   readonly memory: QueueMemory
-  readonly now: () => number
   readonly cpuTime: () => number
 }
 
-/** Returns a runtime with a new scheduler and this process's clocks. */
+/** Returns a runtime with this process's CPU time. */
 export const createFilterWork = (memory: QueueMemory): FilterWork => ({
-  slicer: new TimeSlicer(),
   memory,
-  now: () => performance.now(),
   // CPU time excludes the load from other processes.
   cpuTime: () => {
     const { user, system } = process.cpuUsage()
@@ -58,37 +53,27 @@ export class ItemFilter {
     view: (item: Item) => object,
     isClientWaiting: () => boolean,
   ): Promise<readonly Item[]> {
+    const { memory, cpuTime } = this.#work
     const matching: Item[] = []
-    const meter = this.#meter
-    const matches = this.#matches
-    const { slicer, memory, now, cpuTime } = this.#work
-    let at = 0
-    let spent = 0
-    const work: SlicedWork = {
-      get done() {
-        return at >= items.length
-      },
-      advance: limit => {
+    const release = memory.reserve('filters', items.length > sliceSize ? items.length * itemBytes.reference : 0)
+    try {
+      // New filters have a group of their own, so that a short one does not wait for all the long ones.
+      if (!hasTimeLeft()) await nextSlice('new filters')
+      for (let at = 0, spent = 0; at < items.length;) {
+        if (at > 0) await nextSlice('long filters')
         if (!isClientWaiting()) throw aborted('no client is waiting for the response')
-        let used = 0
-        let startedAt = now()
         const before = cpuTime()
-        for (; at < items.length && used < limit; at++) {
-          meter.nextItem()
-          const item = items[at] as Item
-          if (matches(view(item))) matching.push(item)
-          const ended = now()
-          // Charge a minimum for each item, since a coarse clock may measure 0.
-          used += Math.max(1, (ended - startedAt) * 1000)
-          startedAt = ended
-        }
+        do {
+          const item = items[at++] as Item
+          this.#meter.nextItem()
+          if (this.#matches(view(item))) matching.push(item)
+        } while (at < items.length && hasTimeLeft())
         spent += cpuTime() - before
         if (spent > maxCpuMicros) throw filterTooCostly()
-        return used
-      },
+      }
+    } finally {
+      release()
     }
-    const release = memory.reserve('filters', items.length > sliceSize ? items.length * itemBytes.reference : 0)
-    await slicer.run(work).finally(release)
     return matching
   }
 }

@@ -1,4 +1,7 @@
-import { nextTurn } from './next-turn.js'
+/*
+ * Bulk work runs in slices, so that sockets and timers are served in between. All jobs of the process share one slice
+ * per turn of the event loop, and the jobs that wait for it take turns.
+ */
 
 /** Synchronous work that yields wherever it may be interrupted. */
 export type Work<Result> = Generator<void, Result, void>
@@ -8,12 +11,55 @@ export const sliceSize = 1000
 
 const sliceMs = 5
 
-/** Runs work for a few milliseconds at a time. Work that fits into one slice returns its result at once. */
+/** When the slice of this turn ends. Undefined if no job has run in this turn. */
+let sliceEnd: number | undefined
+/** The functions that resume the waiting jobs, by group. The first group is next. */
+const waiting = new Map<string | symbol, (() => void)[]>()
+
+function startSlice(): number {
+  if (sliceEnd === undefined) setImmediate(() => void resumeWaiting())
+  return (sliceEnd ??= performance.now() + sliceMs)
+}
+
+/** Whether bulk work may continue in this turn of the event loop. */
+export const hasTimeLeft = (): boolean => startSlice() > performance.now()
+
+async function resumeWaiting(): Promise<void> {
+  sliceEnd = undefined
+  // The iteration also visits the groups that are added meanwhile.
+  for (const [group, jobs] of waiting) {
+    startSlice()
+    waiting.delete(group)
+    jobs.shift()?.()
+    if (jobs.length > 0) waiting.set(group, jobs)
+    // Lets that job run.
+    await Promise.resolve()
+    if (!hasTimeLeft()) return
+  }
+}
+
+/**
+ * Resolves when the jobs that are already waiting have had their turn.
+ * @param group the jobs of a group count as one job, so that a flood of them delays no other work
+ */
+export function nextSlice(group: string | symbol = Symbol()): Promise<void> {
+  startSlice()
+  return new Promise(resolve => {
+    const jobs = waiting.get(group) ?? []
+    jobs.push(resolve)
+    waiting.set(group, jobs)
+  })
+}
+
+/** An asynchronous loop awaits this before each item. */
+export const yieldIfDue = (): Promise<void> | undefined => (hasTimeLeft() ? undefined : nextSlice())
+
+/** Runs the first step at once. Work that ends within the current slice returns its result without a promise. */
 export function runInSlices<Result>(work: Work<Result>): Result | Promise<Result> {
-  const sliceEnd = performance.now() + sliceMs
+  startSlice()
   for (let step = work.next(); ; step = work.next()) {
     if (step.done === true) return step.value
-    if (performance.now() >= sliceEnd) return nextTurn().then(() => runInSlices(work))
+    if (!hasTimeLeft()) return nextSlice().then(() => runInSlices(work))
   }
 }
 

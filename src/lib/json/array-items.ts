@@ -1,8 +1,6 @@
-import { nextTurn } from '../async/next-turn.js'
+import { yieldIfDue } from '../async/in-slices.js'
 
 const [quote, backslash, closeBracket, openBrace, closeBrace] = Buffer.from('"\\]{}')
-/** Bytes per event loop turn: a few milliseconds of work if they are parsed. */
-const sliceBytes = 256 * 1024
 
 /**
  * Maps the text of each object in a JSON array, and yields to the event loop in between. `map` validates that text.
@@ -11,16 +9,13 @@ const sliceBytes = 256 * 1024
 export async function mapArrayItems<Item>(json: Buffer, map: (item: Buffer) => Item): Promise<Item[]> {
   if (!json.toString('latin1', 0, 64).trimStart().startsWith('[')) throw new SyntaxError('expected a JSON array')
   const items: Item[] = []
-  let yieldedAt = 0
   for (let at = json.indexOf('[') + 1; at < json.length; at++) {
     if (json[at] === closeBracket) return items
     if (json[at] !== openBrace) continue
     const start = at
     at = closingBrace(json, start)
     items.push(map(json.subarray(start, at + 1)))
-    if (at - yieldedAt < sliceBytes) continue
-    yieldedAt = at
-    await nextTurn()
+    await yieldIfDue()
   }
   throw new SyntaxError('the JSON array is cut off')
 }

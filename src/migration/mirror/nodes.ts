@@ -1,7 +1,6 @@
 import { isLocalNode, mirrorNode, releaseNode, type Catalog } from '../../catalog/index.js'
-import { runInSlices, visiting } from '../../lib/async/in-slices.js'
+import { runInSlices, visiting, nextSlice } from '../../lib/async/in-slices.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
-import { nextTurn } from '../../lib/async/next-turn.js'
 import { text } from '../../lib/data/field-values.js'
 import { objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
@@ -107,7 +106,7 @@ export class NodeMirror {
 
   async #copyNode(node: Fields, closed: AbortSignal): Promise<void> {
     const { catalog, source } = this.#deps
-    await nextTurn()
+    await nextSlice('mirror')
     const name = text(node.Node)
     const listed = new Set(objectsOf(node.Services).map(({ ID }) => text(ID)))
     const gone = catalog.services.ofNode(name).filter(({ id }) => !listed.has(id))
@@ -126,7 +125,7 @@ export class NodeMirror {
   async #write(node: Fields, retained: ReadonlySet<string>): Promise<readonly InvalidEntry[]> {
     const { catalog, source } = this.#deps
     const { request, invalid } = mirrorRequest(node, source.address, catalog, retained)
-    while (!(await catalog.execute(mirrorNode(request), mirrorCause)).result.complete) await nextTurn()
+    while (!(await catalog.execute(mirrorNode(request), mirrorCause)).result.complete) await nextSlice('mirror')
     return invalid
   }
 

@@ -11,6 +11,7 @@ import { newEnrollment } from '../../config/enrolled-history.js'
 import { writeFiles, type Files } from '../../declared/datacenter.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { loadAtOnce } from '../../config/at-once.js'
 
 const host = platform.hostName()
 const service = (name: string) => ({ service: { name } })
@@ -133,7 +134,7 @@ t.test('a deployed file with the name of a setup file can be deleted', async t =
     persistEnrollment(at('data'), { ...newEnrollment(), node: 'web' })
     await run([], ({ source }) => {
       write({ [file]: undefined })
-      if (isRunning) t.strictSame(source.load({ cause: 'reload', now: 0 }).settings?.nodeMeta, {})
+      if (isRunning) t.strictSame(loadAtOnce(source, { cause: 'reload', now: 0 }).settings?.nodeMeta, {})
     })
     const { load } = await run()
     t.strictSame([load.settings?.nodeMeta, codesOf(load)], [{}, []])
@@ -146,8 +147,8 @@ t.test('a directory that disappears retains its services until a deployment has 
     let now = 0
     const loadChanges = () => {
       const changed = [...source.listDifferences(), ...[...source.files.keys()].filter(file => source.differs(file))]
-      if (changed.length > 0) source.load({ cause: 'file-event', now, changed: new Set(changed) })
-      const load = source.load({ cause: 'timer', now: (now += 60_000) })
+      if (changed.length > 0) loadAtOnce(source, { cause: 'file-event', now, changed: new Set(changed) })
+      const load = loadAtOnce(source, { cause: 'timer', now: (now += 60_000) })
       return [servicesOf(load), codesOf(load)]
     }
     fs.renameSync(at('deploy/hosts/web'), at('gone'))

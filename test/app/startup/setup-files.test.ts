@@ -16,6 +16,7 @@ import { newEnrollment } from '../../config/enrolled-history.js'
 import { testKeys } from '../../support/identity.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { loadAtOnce, planAtOnce } from '../../config/at-once.js'
 
 const version = '0-consul-version.json5'
 const agent = '00-agent.json5'
@@ -63,10 +64,10 @@ for (const names of [[version], [agent], [init], [version, agent, init]])
             remove(name)
             for (const now of [0, 5000])
               t.equal(
-                source.load({ cause: 'file-event', changed: new Set([conf]), now: i * 10_000 + now }).settings,
+                loadAtOnce(source, { cause: 'file-event', changed: new Set([conf]), now: i * 10_000 + now }).settings,
                 settings,
               )
-            t.strictSame(retainedIn(source.plan(0)), names.slice(0, i + 1))
+            t.strictSame(retainedIn(planAtOnce(source, 0)), names.slice(0, i + 1))
           }
         const record = fieldsOf(JSON.parse(lastGood.all().find(one => one.path === previousSettingsKey)?.text ?? ''))
         if (state === 'of an earlier release')
@@ -111,7 +112,7 @@ void t.test('a file that returns blank or invalid drops no setting, and {} drops
     await run(({ source, settings }) => {
       t.ok(settings.acl.enabled)
       write(init, text)
-      t.equal(source.load({ cause: 'reload', now: 0 }).settings?.acl.enabled, text !== '{}')
+      t.equal(loadAtOnce(source, { cause: 'reload', now: 0 }).settings?.acl.enabled, text !== '{}')
     })
   remove(init)
   t.notOk((await run()).settings.acl.enabled)
@@ -122,9 +123,9 @@ void t.test('a file of init that the agent never started with is not retained', 
   const { run, write, remove } = openMachine(t, {})
   await run(({ source }) => {
     write(init, initSettings)
-    source.load({ cause: 'reload', now: 0 })
+    loadAtOnce(source, { cause: 'reload', now: 0 })
     remove(init)
-    t.notOk(source.plan(0).settings?.acl.enabled)
+    t.notOk(planAtOnce(source, 0).settings?.acl.enabled)
   })
   t.notOk((await run()).settings.acl.enabled)
 })

@@ -9,6 +9,7 @@ import { OverlayMap } from '../../../src/lib/data/overlay-map.js'
 import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
 import { edited, emptyDisk, occasion, store, type Edit } from './fake-disk.js'
+import { runAtOnce } from '../../../src/lib/async/in-slices.js'
 
 const id = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'm7')
 const check = fc.constantFrom(
@@ -84,7 +85,7 @@ void t.test('the caches change no decision, and a decision changes none of its i
       const [plain, fast] = sides.map(side => {
         const memory = cause === 'start' ? decodeMemory(stored, disk) : side.memory
         const inputs = comparable([memory, disk.files])
-        const decision = decide(memory, disk, occasion(cause, now, known), side.compute)
+        const decision = runAtOnce(decide(memory, disk, occasion(cause, now, known), side.compute))
         assert.deepEqual(comparable([memory, disk.files]), inputs)
         if (!isDiscarded) side.memory = decision.memory
         return decision

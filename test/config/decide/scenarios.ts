@@ -5,6 +5,7 @@ import type { Cause } from '../../../src/config/decide/occasion.js'
 import { decodeMemory } from '../../../src/config/decode-memory.js'
 import type { ConfigLoad } from '../../../src/config/index.js'
 import { edited, emptyDisk, occasion, store, type Edit } from './fake-disk.js'
+import { runAtOnce } from '../../../src/lib/async/in-slices.js'
 
 /** Returns a function that applies an edit to one agent, and returns the load. */
 export function agent() {
@@ -13,7 +14,9 @@ export function agent() {
   let memory = noMemory
   return (cause: Cause, now: number, edit: Edit) => {
     disk = edited(disk, edit)
-    const decision = decide(cause === 'start' ? decodeMemory(stored, disk) : memory, disk, occasion(cause, now))
+    const decision = runAtOnce(
+      decide(cause === 'start' ? decodeMemory(stored, disk) : memory, disk, occasion(cause, now)),
+    )
     memory = decision.memory
     store(stored, decision.writes)
     return decision.load

@@ -1,5 +1,13 @@
 import t from 'tap'
-import { filtering, mapping, runAtOnce, runInSlices, sliceSize } from '../../../src/lib/async/in-slices.js'
+import {
+  filtering,
+  mapping,
+  nextSlice,
+  runAtOnce,
+  runInSlices,
+  sliceSize,
+  yieldIfDue,
+} from '../../../src/lib/async/in-slices.js'
 
 function blockFor(ms: number) {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
@@ -9,20 +17,56 @@ void t.test('work that never yields returns its result at once', async t => {
   t.strictSame(runInSlices(mapping([1, 2], item => 2 * item)), [2, 4])
 })
 
-void t.test('the event loop runs after each step that takes longer than a slice, the first included', async t => {
-  const events: string[] = []
-  const work = mapping(
-    [1, 2, 3],
-    item => {
-      events.push(`step ${item}`)
-      setImmediate(() => events.push('turn'))
-      blockFor(10)
-      return 2 * item
-    },
-    1,
+/** Records the steps of jobs, grouped by the turn of the event loop in which they ran. */
+function turns() {
+  const all: string[][] = []
+  let current: string[] | undefined
+  const step = (name: string): void => {
+    if (current === undefined) {
+      all.push((current = []))
+      setTimeout(() => (current = undefined))
+    }
+    current.push(name)
+    blockFor(10)
+  }
+  return { all, step }
+}
+
+void t.test('all jobs share one slice per turn, and take turns', async t => {
+  const { all, step } = turns()
+  const job = (name: string) => Promise.resolve(runInSlices(mapping([name, name, name], step, 1)))
+  const loop = async () => {
+    for (const name of 'ccc') {
+      await yieldIfDue()
+      step(name)
+    }
+  }
+  await Promise.all([job('a'), job('b'), loop()])
+  t.equal(all.flat().join(''), 'ababcabcc')
+  t.ok(
+    all.slice(1).every(steps => steps.length === 1),
+    'after the first steps, a turn has one step',
   )
-  t.strictSame(await runInSlices(work), [2, 4, 6])
-  t.strictSame(events, ['step 1', 'turn', 'step 2', 'turn', 'step 3', 'turn'])
+})
+
+void t.test('the jobs of a group count as one job', async t => {
+  const { all, step } = turns()
+  const flood = [...'wxyz'].map(name =>
+    nextSlice('flood').then(() => {
+      step(name)
+    }),
+  )
+  await Promise.all([...flood, runInSlices(mapping('aaa', step, 1))])
+  t.equal(all.flat().join(''), 'awaxayz')
+})
+
+void t.test('an error ends only its own job', async t => {
+  const failing = nextSlice().then(() => {
+    throw new Error('no')
+  })
+  const other = nextSlice().then(() => 'done')
+  await t.rejects(failing, { message: 'no' })
+  t.equal(await other, 'done')
 })
 
 void t.test('an error in a later slice rejects', async t => {

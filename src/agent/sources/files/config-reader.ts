@@ -1,6 +1,6 @@
 import type { ConfigLoad, ConfigSource, LoadedFile } from '../../../config/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
-import { runInSlices, type Work } from '../../../lib/async/in-slices.js'
+import { runAtOnce, runInSlices, type Work } from '../../../lib/async/in-slices.js'
 import { pause } from '../../../lib/async/pause.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
@@ -57,6 +57,12 @@ export class ConfigReader {
   async loadAll<Result>(now: number, apply: (load: ConfigLoad) => Result): Promise<Result> {
     const { source } = this.#deps
     return runPrepared(source.prepare({ cause: 'reload', now }), decision => apply(source.commit(decision)))
+  }
+
+  /** Loads without reading any file. The caller must apply the result. */
+  loadUnchanged(cause: 'timer' | 'known-services', now: number): ConfigLoad {
+    const { source } = this.#deps
+    return source.commit(runAtOnce(source.prepare({ cause, now })))
   }
 
   /** Call it with every load that is applied, including the first one. */

@@ -138,7 +138,7 @@ export class Reloader {
   async plan(): ReturnType<AgentApi['plan']> {
     const { source, reconciler, clock } = this.#deps
     await this.#queue.current
-    const load = await runInSlices(source.planning(clock.monotonic()))
+    const load = await runInSlices(source.plan(clock.monotonic()))
     const { live, needsRestart, settings: nextSettings } = this.#settingsUpdate(load)
     const { diagnostics, files, declared } = load
     const changes = reportedChanges(reconciler.plan(declared), this.#load.declared, declared)
@@ -154,15 +154,15 @@ export class Reloader {
   }
 
   #loadIfOutdated(): { readonly load: ConfigLoad; readonly occasion: Occasion } | undefined {
-    const { source, reconciler, clock } = this.#deps
+    const { reconciler, clock } = this.#deps
     const isOutdated = [...this.#load.undeclaredServices].some(([id, wasKnown]) => wasKnown !== reconciler.isKnown(id))
     if (!isOutdated) return undefined
     const occasion = { cause: 'file', at: clock.now(), started: clock.monotonic(), scope: 'nothing' } as const
-    return { load: source.load({ cause: 'known-services', now: occasion.started }), occasion }
+    return { load: this.#reader.loadUnchanged('known-services', occasion.started), occasion }
   }
 
   async #perform({ cause, changed }: ReloadRequest): Promise<ReloadReport> {
-    const { source, clock, pushed } = this.#deps
+    const { clock, pushed } = this.#deps
     const at = clock.now()
     const started = clock.monotonic()
     const apply = (load: ConfigLoad): ReloadReport => {
@@ -171,7 +171,7 @@ export class Reloader {
       return report
     }
     if (cause === 'file' && changed.size > 0) return this.#reader.loadChanges(changed, apply)
-    if (cause === 'file') return apply(source.load({ cause: 'timer', now: started }))
+    if (cause === 'file') return apply(this.#reader.loadUnchanged('timer', started))
     const report = await this.#reader.loadAll(started, apply)
     // Only a requested reload waits for the sync. The next file change may arrive before a slow catalog responds.
     return (await pushed()) ? report : { ...report, isUnsynced: true }

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
-import { nextTurn } from '../../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../../lib/async/in-slices.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { isConfigFile, isNotTemporaryFile, revisionFileName, type ConfigSource } from '../../../config/index.js'
 import { ChangeDebouncer } from './change-debouncer.js'
@@ -28,8 +28,6 @@ export interface WatcherDependencies {
   readonly log: Logger
 }
 
-/** Files checked per slice at startup. Takes under a millisecond, so the event loop is not blocked. */
-const sliceSize = 100
 /** Maximum directories watched for symlinked files. Beyond this, only polling finds their changes. */
 const maxLinkDirectories = 128
 
@@ -76,9 +74,8 @@ export class ConfigWatcher {
     this.#updateWatches()
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
     this.#started = true
-    let checked = 0
     for (const path of source.files.keys()) {
-      if (++checked % sliceSize === 0) await nextTurn()
+      await yieldIfDue()
       this.#checkFile(path)
     }
     if (this.#closed) return

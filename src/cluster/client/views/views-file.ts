@@ -1,4 +1,4 @@
-import { nextTurn } from '../../../lib/async/next-turn.js'
+import { yieldIfDue } from '../../../lib/async/in-slices.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { MessageReader } from '../../rpc/index.js'
 import { readDescribedToken, type DescribedToken } from '../token-resolver.js'
@@ -11,8 +11,6 @@ import type { SavedView } from './views-types.js'
 
 /** Size limit of the file. The least recently used views are left out. */
 export const maxViewsFileBytes = 16 * 1024 * 1024
-/** Bytes encoded per event loop turn. */
-const bytesPerTurn = 512 * 1024
 
 /** The DNS views of a client agent on disk: one line of JSON with all but the views, then one line for each view. */
 export interface ViewsFile {
@@ -35,7 +33,6 @@ export async function encodeViewsFile({ datacenters, ...head }: ViewsFile): Prom
     JSON.stringify({ ...head, datacenters: datacenters.map(({ name, currentAt }) => ({ name, currentAt })) }),
   ]
   let bytes = Buffer.byteLength(lines[0] ?? '') + 1
-  let pauseAt = bytesPerTurn
   for (const { name: datacenter, views } of datacenters) {
     for (const view of views) {
       const line = JSON.stringify({ datacenter, ...view })
@@ -44,10 +41,7 @@ export async function encodeViewsFile({ datacenters, ...head }: ViewsFile): Prom
         lines.push(line)
         bytes += size
       }
-      pauseAt -= size
-      if (pauseAt > 0) continue
-      pauseAt = bytesPerTurn
-      await nextTurn()
+      await yieldIfDue()
     }
   }
   return `${lines.join('\n')}\n`

@@ -9,6 +9,7 @@ import fc from '../../../support/fast-check.js'
 import { needsSymlinks } from '../../../support/needs.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { loadAtOnce } from '../../../config/at-once.js'
 
 const names = ['v1/a.json', 'v1/b.json', 'v2/a.json', 'v2/e.json', 'target', 'main.json']
 const edit = fc.oneof(
@@ -46,7 +47,7 @@ async function run(directory: string, rounds: readonly (readonly (readonly [stri
   const deps = { source, configPaths: paths, readsAnyName: false, clock, log: new RecordingLog(), watchDirectory }
   const watcher = new ConfigWatcher(
     deps,
-    changed => (load = source.load({ cause: 'file-event', changed, now: clock.monotonic() })),
+    changed => (load = loadAtOnce(source, { cause: 'file-event', changed, now: clock.monotonic() })),
   )
   await watcher.start()
   for (const edits of rounds) {
@@ -59,7 +60,7 @@ async function run(directory: string, rounds: readonly (readonly (readonly [stri
   await watcher.close()
   assert.deepEqual(
     summary(load),
-    summary(source.load({ cause: 'file-event', changed: new Set([directory]), now: clock.monotonic() })),
+    summary(loadAtOnce(source, { cause: 'file-event', changed: new Set([directory]), now: clock.monotonic() })),
   )
 }
 

@@ -8,6 +8,7 @@ import { ConfigSource } from '../../../../src/config/index.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { loadAtOnce } from '../../../config/at-once.js'
 
 /** The time within which any edit must be reported. */
 const promised = 2000
@@ -36,7 +37,7 @@ async function watching(
   const log = new RecordingLog()
   const deps = loaded(targets.map(({ name }) => path.join(directory, name)))
   const watcher = new ConfigWatcher({ ...deps, log }, changed => {
-    deps.source.load({ cause: 'file-event', changed, now: 0 })
+    loadAtOnce(deps.source, { cause: 'file-event', changed, now: 0 })
     batches.push([...changed].map(file => path.relative(directory, file)).sort())
     for (const file of changed) reported.add(path.relative(directory, file))
     wake()
