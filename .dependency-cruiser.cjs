@@ -88,7 +88,7 @@ const modules = {
   'lib/go-template': ['lib'],
   'lib': [],
   // Runs in the browser, and knows the agent through its HTTP API only.
-  'ui': [],
+  'ui': ['model'],
 };
 
 /** Modules that may import another one's files directly. */
@@ -203,6 +203,7 @@ module.exports = {
     ...importRules,
     ...indexRules,
     ...subfolderRules,
+    rule('ui-imports-only-types', { path: '^src/ui/' }, { path: '^src/model/', dependencyTypesNot: ['type-only'] }),
     ownedBy('platform-index', '^src/lib/platform/', '^src/lib/platform/(?!index\\.ts$)'),
     ownedBy('lmdb-only-in-store', '^src/store/lmdb/', 'node_modules/lmdb'),
     ownedBy('chokidar-only-in-file-source', '^src/agent/sources/files/', 'node_modules/chokidar'),

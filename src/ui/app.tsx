@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import type { AgentSelfJson } from '../model/api/agent.js'
 import { aclsDisabled } from './api.js'
 import { route, setQueryParam, datacenter, linkTo } from './route.js'
 import { KeyboardShortcuts } from './keyboard-shortcuts.js'
@@ -9,7 +10,6 @@ import { StaleNotice } from './live/stale-notice.js'
 import { useScrollRestoration } from './navigation.js'
 import { token } from './session.js'
 import { texts } from './texts.js'
-import type { AgentSelfJson } from './types.js'
 import { Access } from './pages/acl/access.js'
 import { Events } from './pages/events.js'
 import { Files } from './pages/files.js'
@@ -142,7 +142,7 @@ function Footer() {
   return (
     <footer>
       {self.state === 'ready' && (
-        <span>{texts.agentOf(self.data.Config.NodeName, self.data.Config.MusterVersion)}</span>
+        <span>{texts.agentOf(self.data.Config.NodeName, self.data.Config.MusterVersion ?? '')}</span>
       )}
       <span class="keys-hint">{texts.keysHint}</span>
     </footer>

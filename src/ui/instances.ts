@@ -1,6 +1,6 @@
+import type { InstanceJson, ServiceJson } from '../model/api/catalog.js'
 import { matches } from './components/search.js'
 import { linkTo } from './route.js'
-import type { InstanceJson, Service } from './types.js'
 
 /** Identifies an instance in a datacenter. It is the value of the query parameter `instance`. */
 export const instanceKey = ({ Node, Service }: Pick<InstanceJson, 'Node' | 'Service'>): string =>
@@ -17,7 +17,7 @@ export function endpointOf({ Node, Service: { Address, Port } }: Pick<InstanceJs
   return `${address.includes(':') ? `[${address}]` : address}:${Port}`
 }
 
-const namedPorts = ({ Ports = [] }: Service): readonly string[] => Ports.map(({ Port }) => String(Port))
+const namedPorts = ({ Ports = [] }: ServiceJson): readonly string[] => Ports.map(({ Port }) => String(Port))
 
 /** Whether a search matches an instance's ID, service, node, address, ports or tags. */
 export function matchesInstance(search: string, instance: InstanceJson): boolean {

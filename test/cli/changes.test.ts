@@ -1,13 +1,13 @@
 import t from 'tap'
 import { localTime } from '../../src/cli/changes/local-time.js'
-import type { ChangeRow } from '../../src/cli/changes/report.js'
 import type { DnsExplanation, InstanceExplanation } from '../../src/cli/explain/explanation.js'
 import { withLastChanges } from '../../src/cli/explain/last-changes.js'
+import type { ChangeJson } from '../../src/model/api/changes.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 import { timeWindow } from '../../src/cli/changes/time-window.js'
 
-const row = (Kind: ChangeRow['Kind'], Action: string, more: Partial<ChangeRow> = {}): ChangeRow => ({
+const row = (Kind: ChangeJson['Kind'], Action: string, more: Partial<ChangeJson> = {}): ChangeJson => ({
   Time: new Date(2026, 0, 31, 3, 12, 4).toISOString(),
   Server: 's1',
   Kind,
@@ -113,7 +113,7 @@ t.test('explain shows the change that excludes an instance from DNS, and otherwi
       Checks: [{ CheckID: 'a', Status }],
       Maintenance: [],
     }) as unknown as InstanceExplanation
-  const explained = (changes: readonly ChangeRow[], ...Instances: InstanceExplanation[]) =>
+  const explained = (changes: readonly ChangeJson[], ...Instances: InstanceExplanation[]) =>
     withLastChanges({ InDNS: Instances.some(one => one.InDNS), Instances } as unknown as DnsExplanation, changes)
   const failed = row('check', 'critical', { ID: 'a' })
   const passed = row('check', 'passing', { ID: 'b' })

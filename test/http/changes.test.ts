@@ -1,11 +1,11 @@
 import t from 'tap'
 import { createPolicy } from '../../src/acl/store/index.js'
 import { register } from '../../src/catalog/index.js'
-import type { ChangeReport } from '../../src/cli/changes/report.js'
 import { ChangeFilter } from '../../src/http/access/change-filter.js'
 import type { ChangeLogs } from '../../src/http/index.js'
 import { requestCause } from '../../src/http/server/request-cause.js'
 import type { ApiExchange } from '../../src/http/server/exchange.js'
+import type { ChangeLogJson } from '../../src/model/api/changes.js'
 import type { ChangeEntry } from '../../src/model/changes.js'
 import { addToken } from '../acl/store/requests.js'
 import { callerAllowed } from '../support/caller.js'
@@ -14,9 +14,9 @@ import { serve, type Served } from './support/serve.js'
 import { readChangeSelection } from '../../src/http/request/change-query.js'
 import { RequestQuery } from '../../src/http/request/query.js'
 
-const changes = async ({ get }: Served, query = '', token = ''): Promise<ChangeReport> =>
-  JSON.parse((await get(`/v1/changes?${query}`, { headers: { 'X-Consul-Token': token } })).body) as ChangeReport
-const lines = ({ Changes }: ChangeReport) => Changes.map(({ Subject, Action }) => `${Subject} ${Action}`)
+const changes = async ({ get }: Served, query = '', token = ''): Promise<ChangeLogJson> =>
+  JSON.parse((await get(`/v1/changes?${query}`, { headers: { 'X-Consul-Token': token } })).body) as ChangeLogJson
+const lines = ({ Changes }: ChangeLogJson) => Changes.map(({ Subject, Action }) => `${Subject} ${Action}`)
 const service = (Node: string, Service: string) => ({ Node, Address: '10.0.0.1', Service: { Service } })
 
 async function tokenWith({ catalog }: Served, name: string, rules: string) {

@@ -1,12 +1,12 @@
 import t from 'tap'
 import { membersFailed } from '../../src/catalog/index.js'
 import { hours } from '../../src/lib/time/duration.js'
+import type { FleetStatus } from '../../src/model/fleet-status.js'
 import { deniedNodes, problemsByNode } from '../../src/ui/pages/node-problems.js'
-import type { FleetJson } from '../../src/ui/types.js'
 import { idOf, newFleet } from '../fleet/support.js'
 import { callerAllowed } from '../support/caller.js'
 
-const asReceived = (status: unknown): FleetJson => JSON.parse(JSON.stringify(status)) as FleetJson
+const asReceived = (status: unknown): FleetStatus => JSON.parse(JSON.stringify(status)) as FleetStatus
 
 t.test('the list of nodes has everything that the fleet status reports about a node, worst first', async t => {
   const { catalog, clock, responses, join, report, status } = await newFleet(t)

@@ -1,21 +1,27 @@
 import t from 'tap'
-import { serviceLog, type ChangeJson, type ChangeLogJson } from '../../src/ui/history/service-log.js'
+import type { ChangeEntry } from '../../src/model/changes.js'
+import { serviceLog, type LogResponse } from '../../src/ui/history/service-log.js'
 import { timeline, type CurrentInstance } from '../../src/ui/history/timeline.js'
-import type { Status } from '../../src/ui/types.js'
 
 // Times are hours of a window from 0 to 24.
 const hourMs = 3_600_000
 const start = Date.parse('2026-01-31T00:00:00Z')
 const at = (hour: number): string => new Date(start + hour * hourMs).toISOString()
 
-const entry = (hour: number, Kind: string, Action: string, more: Partial<ChangeJson> = {}): ChangeJson => ({
+const entry = (
+  hour: number,
+  Kind: ChangeEntry['Kind'],
+  Action: string,
+  more: Partial<ChangeEntry> = {},
+): ChangeEntry => ({
+  Server: 's1',
   Time: at(hour),
   Kind,
   Action,
   Node: 'N1',
   ...more,
 })
-const check = (hour: number, Previous: string | undefined, Action: string, more: Partial<ChangeJson> = {}) =>
+const check = (hour: number, Previous: string | undefined, Action: string, more: Partial<ChangeEntry> = {}) =>
   entry(hour, 'check', Action, { ID: 'http', ServiceID: 'web', ...(Previous && { Previous }), ...more })
 const service = (hour: number, Action: string) => entry(hour, 'service', Action, { ServiceID: 'web' })
 const node = (hour: number, Previous: string, Action: string) => entry(hour, 'node', Action, { Previous })
@@ -23,13 +29,13 @@ const drain = (hour: number, Action: string) => entry(hour, 'maintenance', Actio
 const gap = (from: number, to: number) => entry(to, 'gap', 'gap', { Since: at(from) })
 
 /** The agent has been alive for days. */
-const current = (Status: Status, since?: number): CurrentInstance['checks'] => [
+const current = (Status: string, since?: number): CurrentInstance['checks'] => [
   { CheckID: 'serfHealth', ServiceID: '', Status: 'passing', StatusSince: at(-100) },
   { CheckID: 'http', ServiceID: 'web', Status, ...(since !== undefined && { StatusSince: at(since) }) },
 ]
 
 /** Returns each segment as its state and the hour at which it ends. */
-function segmentsOf(response: ChangeLogJson | undefined, checks = current('passing'), browserHour = 99): string {
+function segmentsOf(response: LogResponse | undefined, checks = current('passing'), browserHour = 99): string {
   const segments = timeline({ node: 'n1', id: 'web', checks }, serviceLog(response, Date.parse(at(browserHour))))
   if (segments.some(({ from }, index) => from !== (segments[index - 1]?.to ?? start))) return 'not contiguous'
   return segments.map(({ state, to }) => `${state} ${(to - start) / hourMs}`).join(', ')
@@ -37,7 +43,7 @@ function segmentsOf(response: ChangeLogJson | undefined, checks = current('passi
 
 const complete = { Truncated: false, Unresponsive: [], Time: at(24), RetainedSince: at(-144) }
 
-type Case = readonly [title: string, entries: ChangeJson[], expected: string, checks?: CurrentInstance['checks']]
+type Case = readonly [title: string, entries: ChangeEntry[], expected: string, checks?: CurrentInstance['checks']]
 
 const cases: readonly Case[] = [
   ['nothing has changed', [], 'critical 24', current('critical')],

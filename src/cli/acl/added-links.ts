@@ -1,9 +1,9 @@
 // What an operator has added to an agent token, and its replacement must therefore get too.
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
+import type { LinksJson } from '../../model/api/acl.js'
 import { itemName } from './dropped.js'
 import { linkLists } from './link-flags.js'
 import type { LinkList } from './merge.js'
-import type { Links } from './objects.js'
 
 const nouns: Readonly<Record<LinkList, string>> = {
   Policies: 'policy',
@@ -16,7 +16,10 @@ const nouns: Readonly<Record<LinkList, string>> = {
 const describe = (list: LinkList, link: object): string => `${nouns[list]} ${itemName(link)}`
 
 /** Returns the usual links of a token with those that the previous token had besides, and describes the latter. */
-export function withAddedLinks(usual: Links, previous: Links = {}): { links: Links; added: readonly string[] } {
+export function withAddedLinks(
+  usual: LinksJson,
+  previous: LinksJson = {},
+): { links: LinksJson; added: readonly string[] } {
   const links: Partial<Record<LinkList, readonly object[]>> = {}
   const added: string[] = []
   for (const list of linkLists) {
@@ -27,5 +30,5 @@ export function withAddedLinks(usual: Links, previous: Links = {}): { links: Lin
     if (own.length + others.length > 0) links[list] = [...own, ...others]
     added.push(...others.map(link => describe(list, link)))
   }
-  return { links: links as Links, added }
+  return { links: links as LinksJson, added }
 }

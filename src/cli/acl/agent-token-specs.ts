@@ -1,17 +1,18 @@
 import { createHash } from 'node:crypto'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
+import type { LinksJson, PolicyJson, TokenJson } from '../../model/api/acl.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { withAddedLinks } from './added-links.js'
 import { putObject } from './api.js'
-import type { Links, ApiToken } from './objects.js'
 
 /** One of the tokens that an agent needs under a default policy of deny. */
 export interface AgentTokenSpec {
   readonly kind: AgentTokenKind
   /** Identifies the token in later runs. */
   readonly description: string
-  readonly links: Links
+  readonly links: LinksJson
   /** Human-readable summary of its permissions. */
   readonly summary: string
   /** Describes the links that it takes over from the token that it replaces. */
@@ -20,22 +21,17 @@ export interface AgentTokenSpec {
 
 export interface PreviousTokens {
   /** The permissions of the token for the files, in place of the shared policy. */
-  readonly limit: Links | undefined
-  readonly replaced: (kind: AgentTokenKind) => Links | undefined
+  readonly limit: LinksJson | undefined
+  readonly replaced: (kind: AgentTokenKind) => LinksJson | undefined
 }
 
-interface PolicySpec {
-  readonly Name: string
-  readonly Description: string
-  readonly Rules: string
-  readonly Datacenters?: readonly string[]
-}
+type PolicySpec = Pick<PolicyJson, 'Name' | 'Description' | 'Rules' | 'Datacenters'>
 
 /** The node name and datacenter of the agent that `client` is connected to. */
 export async function agentIdentity(
   client: ApiClient,
 ): Promise<{ readonly node: string; readonly datacenter: string }> {
-  const { Config } = await client.get<{ Config: { NodeName: string; Datacenter: string } }>('/v1/agent/self')
+  const { Config } = await client.get<AgentSelfJson>('/v1/agent/self')
   return { node: Config.NodeName, datacenter: Config.Datacenter }
 }
 
@@ -78,20 +74,20 @@ export async function prepareAgentTokens(
 export const addedLine = ({ kind, added }: AgentTokenSpec): string =>
   `The new ${kind} token retains what was added to the previous one: ${added.join(', ')}`
 
-function describeLimit({ ServiceIdentities }: Links): string {
+function describeLimit({ ServiceIdentities }: LinksJson): string {
   const names = (ServiceIdentities ?? []).map(({ ServiceName }) => ServiceName)
   return `limited as before${names.length === 0 ? '' : ` to ${names.join(', ')}`}`
 }
 
 /** The fields of a token that bind it to a node. */
-export type ApiBinding = Required<Pick<ApiToken, 'BoundNode' | 'BoundDatacenter'>>
+export type ApiBinding = Required<Pick<TokenJson, 'BoundNode' | 'BoundDatacenter'>>
 
 /** Creates a token that is bound to a node. */
 export const createAgentToken = (
   client: ApiClient,
   { description, links }: AgentTokenSpec,
   binding: ApiBinding,
-): Promise<ApiToken> => putObject(client, '/v1/acl/token', { Description: description, ...links, ...binding })
+): Promise<TokenJson> => putObject(client, '/v1/acl/token', { Description: description, ...links, ...binding })
 
 export const unboundWarning = (node: string): string =>
   `the tokens of ${node} are not bound to it, so they can change the services of other nodes. `

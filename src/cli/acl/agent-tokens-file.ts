@@ -1,3 +1,4 @@
+import type { TokenJson } from '../../model/api/acl.js'
 import type { ApiClient } from '../api/client.js'
 import {
   addedLine,
@@ -8,7 +9,6 @@ import {
 } from './agent-token-specs.js'
 import { deleteObject, putObject } from './api.js'
 import { aclCommandError } from './command-errors.js'
-import type { ApiToken } from './objects.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
 interface AgentTokensOptions {
@@ -33,10 +33,10 @@ export async function agentTokensFile(
 ): Promise<{ readonly file: string; readonly isBound: boolean; readonly notes: readonly string[] }> {
   const datacenter = client.datacenter || (await agentIdentity(client)).datacenter
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
-  const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
+  const existing = await client.get<readonly TokenJson[]>('/v1/acl/tokens')
   const tokens: Partial<Record<AgentTokenSpec['kind'], string>> = {}
-  const replaced: ApiToken[] = []
-  const retained: ApiToken[] = []
+  const replaced: TokenJson[] = []
+  const retained: TokenJson[] = []
   const reusesToken =
     !replace && previousTokens(existing, 'config_file_service_registration', { node, datacenter }).length > 0
   if (allServices && reusesToken) throw aclCommandError('-all-services applies only to new tokens', 'add -replace')
@@ -62,5 +62,5 @@ export async function agentTokensFile(
   }
 }
 
-const readToken = (client: ApiClient, { AccessorID }: ApiToken): Promise<ApiToken> =>
-  client.get<ApiToken>(`/v1/acl/token/${AccessorID}`)
+const readToken = (client: ApiClient, { AccessorID }: TokenJson): Promise<TokenJson> =>
+  client.get<TokenJson>(`/v1/acl/token/${AccessorID}`)

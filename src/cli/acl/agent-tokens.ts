@@ -1,5 +1,6 @@
 import { errorMessage } from '../../lib/errors.js'
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
+import type { TokenJson } from '../../model/api/acl.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import {
   addedLine,
@@ -8,7 +9,6 @@ import {
   prepareAgentTokens,
   type AgentTokenSpec,
 } from './agent-token-specs.js'
-import type { ApiToken } from './objects.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
 /** Output lines for each token, and whether the agent got all its tokens and the replaced ones were deleted. */
@@ -26,11 +26,11 @@ export interface ProvisionedTokens {
 export async function provisionAgentTokens(client: ApiClient, allServices = false): Promise<ProvisionedTokens> {
   const agent = await agentIdentity(client)
   const { node, datacenter } = agent
-  const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
+  const existing = await client.get<readonly TokenJson[]>('/v1/acl/tokens')
   const lines = [`Tokens that the agent ${node} now uses itself, and retains across restarts:`]
   let isComplete = true
   const warnings = new Set<string>()
-  const replaced: ApiToken[] = []
+  const replaced: TokenJson[] = []
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
   const previous = inheritance(existing, agent, allServices)
   for (const spec of await prepareAgentTokens(client, node, datacenter, previous)) {
@@ -78,7 +78,7 @@ export async function setAgentToken(client: ApiClient, kind: string, secret: str
   return typeof warning === 'string' ? warning : undefined
 }
 
-async function provisionToken(client: ApiClient, spec: AgentTokenSpec, token: ApiToken): Promise<ProvisionResult> {
+async function provisionToken(client: ApiClient, spec: AgentTokenSpec, token: TokenJson): Promise<ProvisionResult> {
   const { kind, summary } = spec
   const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${summary}`
   try {

@@ -2,10 +2,10 @@ import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { anonymousAccessor } from '../../model/acl/access.js'
+import type { PolicyJson } from '../../model/api/acl.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import type { Io } from '../output/io.js'
 import { aclCommandError } from './command-errors.js'
-import type { ApiPolicy } from './objects.js'
 
 /** For each kind of object with an ID: its name in messages, its list endpoint and its ID field. */
 const kinds = {
@@ -96,11 +96,11 @@ export const putObject = async <Created>(client: ApiClient, path: string, body: 
  * PUTs a policy and prints the agent's warning about unrecognized words in its rules.
  * @throws MusterError CLI_ANSWER
  */
-export async function putPolicy(client: ApiClient, io: Io, path: string, policy: unknown): Promise<ApiPolicy> {
+export async function putPolicy(client: ApiClient, io: Io, path: string, policy: unknown): Promise<PolicyJson> {
   const { headers, body } = await client.put(path, {}, policy)
   const warning = headers['x-muster-warning']
   if (typeof warning === 'string') io.err(`Warning: ${warning}\n`)
-  return JSON.parse(body) as ApiPolicy
+  return JSON.parse(body) as PolicyJson
 }
 
 /** DELETEs an object. @throws MusterError CLI_ANSWER */

@@ -1,12 +1,12 @@
 import { errorMessage } from '../../lib/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { isObject } from '../../lib/data/plain-data.js'
+import type { AuthMethodJson } from '../../model/api/acl.js'
 import { readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
 import { parseUserJson } from '../input/parse-json.js'
 import { aclCommandError } from './command-errors.js'
 import { stringFlag } from './flags.js'
-import type { AuthMethod } from './objects.js'
 
 export const authMethodFlags: readonly FlagSpec[] = [
   stringFlag('name', 'NAME', 'name of the auth method (required)'),
@@ -27,7 +27,7 @@ export const authMethodFlags: readonly FlagSpec[] = [
 export async function authMethodFromFlags(
   flags: ParsedFlags,
   io: Io,
-  current?: AuthMethod['Config'],
+  current?: AuthMethodJson['Config'],
 ): Promise<Readonly<Record<string, unknown>>> {
   const base = flags.values.has('config') ? await configOf(flags, io) : current
   const config = { ...base, ...(await kubernetesOf(flags, io)) }

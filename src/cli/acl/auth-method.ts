@@ -1,4 +1,5 @@
 import { flagIsSet } from '../../lib/process/flags.js'
+import type { AuthMethodJson } from '../../model/api/acl.js'
 import { authMethodFlags, authMethodFromFlags } from './auth-method-flags.js'
 import { nameFlag, noMergeFlag, stringFlag } from './flags.js'
 import { authMethodEntry, authMethodLines } from './format-objects.js'
@@ -12,9 +13,8 @@ import {
   updateCommand,
   type ObjectKind,
 } from './object-commands.js'
-import type { AuthMethod } from './objects.js'
 
-const authMethod: ObjectKind<AuthMethod> = {
+const authMethod: ObjectKind<AuthMethodJson> = {
   noun: 'auth method',
   listPath: '/v1/acl/auth-methods',
   selectors: [nameFlag('auth method')],
@@ -50,7 +50,9 @@ export const commands = {
     examples: [['muster acl auth-method update -name ci -max-token-ttl 30m', 'shorten the token lifetime']],
     flags: [noMergeFlag, ...authMethodFlags],
     body: async ({ flags, io }, before) => {
-      const base: Partial<AuthMethod> = flagIsSet(flags, 'no-merge') ? { Name: before.Name, Type: before.Type } : before
+      const base: Partial<AuthMethodJson> = flagIsSet(flags, 'no-merge')
+        ? { Name: before.Name, Type: before.Type }
+        : before
       return { ...base, ...(await authMethodFromFlags(flags, io, base.Config)) }
     },
     droppedHint: '-config replaces the whole configuration, and -no-merge clears what is not given',

@@ -1,4 +1,5 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import type { BindingRuleJson } from '../../model/api/acl.js'
 import { resolveId } from './api.js'
 import { bindingRuleFlags, bindingRuleFromFlags } from './binding-rule-flags.js'
 import { idFlag, noMergeFlag, selectorFlag, stringFlag } from './flags.js'
@@ -13,9 +14,8 @@ import {
   updateCommand,
   type ObjectKind,
 } from './object-commands.js'
-import type { ApiBindingRule } from './objects.js'
 
-const bindingRule: ObjectKind<ApiBindingRule> = {
+const bindingRule: ObjectKind<BindingRuleJson> = {
   noun: 'binding rule',
   listPath: '/v1/acl/binding-rules',
   selectors: [idFlag('binding rule')],

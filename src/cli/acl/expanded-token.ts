@@ -1,18 +1,9 @@
+import type { ExpandedTokenJson, PolicyJson } from '../../model/api/acl.js'
 import { indented, lines } from './format-fields.js'
 import { tokenLines } from './format-objects.js'
-import type { ApiPolicy, ApiRole, ApiToken } from './objects.js'
-
-/** A token with its resolved policies and roles, and the agent's ACL defaults. */
-export interface ExpandedToken extends ApiToken {
-  readonly ExpandedPolicies?: readonly ApiPolicy[]
-  readonly ExpandedRoles?: readonly ApiRole[]
-  readonly AgentACLDefaultPolicy: string
-  readonly AgentACLDownPolicy: string
-  readonly ResolvedByAgent: string
-}
 
 /** Formats a token, its policies with their rules, its roles, and the agent's default and down policies. */
-export function expandedLines(token: ExpandedToken, withMeta: boolean): readonly string[] {
+export function expandedLines(token: ExpandedTokenJson, withMeta: boolean): readonly string[] {
   const { Policies: _policies, Roles: _roles, ...bare } = token
   return [
     ...tokenLines(bare, withMeta),
@@ -33,7 +24,7 @@ export function expandedLines(token: ExpandedToken, withMeta: boolean): readonly
   ]
 }
 
-const policyLines = (policy: ApiPolicy): readonly string[] => [
+const policyLines = (policy: PolicyJson): readonly string[] => [
   `Policy Name: ${policy.Name}`,
   ...[
     ...lines(14, [

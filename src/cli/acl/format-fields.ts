@@ -1,8 +1,8 @@
 import { flagIsSet, type ParsedFlags, type FlagSpec } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
+import type { AclObjectJson, LinksJson, TemplateVariablesJson } from '../../model/api/acl.js'
 import { printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
-import { variableName, type Links, type Meta } from './objects.js'
 
 export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show indexes and hashes too' }
 
@@ -12,7 +12,7 @@ export const lines = (width: number, pairs: readonly (readonly [name: string, va
 
 /** Returns the file that declares an object, if any, and the fields that `-meta` adds. */
 export const metaPairs = (
-  { Origin, Hash, CreateIndex, ModifyIndex }: Meta,
+  { Origin, Hash, CreateIndex, ModifyIndex }: AclObjectJson,
   withMeta: boolean,
 ): readonly (readonly [string, string])[] => [
   ...(Origin === undefined ? [] : [['Origin', Origin] as const]),
@@ -26,7 +26,7 @@ export const metaPairs = (
 ]
 
 /** Formats linked policies, roles and identities. Empty sections are omitted. */
-export const linkLines = (links: Links): readonly string[] => [
+export const linkLines = (links: LinksJson): readonly string[] => [
   ...titled(
     'Policies',
     (links.Policies ?? []).map(({ ID, Name }) => `${ID ?? ''} - ${Name ?? ''}`),
@@ -93,6 +93,9 @@ export function printObjects<Item extends object>(
 }
 
 function indexesFirst(item: object): object {
-  const { CreateIndex, ModifyIndex, ...rest } = item as Partial<Meta>
+  const { CreateIndex, ModifyIndex, ...rest } = item as Partial<AclObjectJson>
   return CreateIndex === undefined ? item : { CreateIndex, ModifyIndex, ...rest }
 }
+
+export const variableName = (variables: TemplateVariablesJson | undefined): string | undefined =>
+  variables?.Name ?? variables?.name

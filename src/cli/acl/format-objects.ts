@@ -1,22 +1,21 @@
-import {
-  variableName,
-  type AuthMethod,
-  type ApiBindingRule,
-  type ApiPolicy,
-  type ApiPolicyTemplate,
-  type ApiRole,
-  type ApiToken,
-} from './objects.js'
+import type {
+  TokenJson,
+  PolicyJson,
+  RoleJson,
+  AuthMethodJson,
+  BindingRuleJson,
+  PolicyTemplateJson,
+} from '../../model/api/acl.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
-import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime } from './format-fields.js'
+import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime, variableName } from './format-fields.js'
 
 /*
  * Formats ACL objects as lines of text. The `xxxEntry` functions format list entries.
  */
 
 /** Formats a token, including its secret. */
-export const tokenLines = (token: ApiToken, withMeta: boolean): readonly string[] => [
+export const tokenLines = (token: TokenJson, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['AccessorID', token.AccessorID],
     ['SecretID', token.SecretID],
@@ -34,10 +33,10 @@ export const tokenLines = (token: ApiToken, withMeta: boolean): readonly string[
   ...(token.Rules === undefined || token.Rules === '' ? [] : ['Rules:', token.Rules]),
 ]
 
-export const tokenEntry = (token: ApiToken, withMeta: boolean): readonly string[] =>
+export const tokenEntry = (token: TokenJson, withMeta: boolean): readonly string[] =>
   tokenLines({ ...token, Legacy: token.Legacy ?? false }, withMeta)
 
-const policyLines = (policy: ApiPolicy, withMeta: boolean): readonly string[] => [
+const policyLines = (policy: PolicyJson, withMeta: boolean): readonly string[] => [
   ...lines(14, [
     ['ID', policy.ID],
     ['Name', policy.Name],
@@ -53,11 +52,11 @@ const policyLines = (policy: ApiPolicy, withMeta: boolean): readonly string[] =>
  * Prints a policy. In JSON, `Datacenters` is null for a policy that applies to all datacenters; the API omits the
  * field.
  */
-export const printPolicy = (io: Io, flags: ParsedFlags, policy: ApiPolicy): void => {
+export const printPolicy = (io: Io, flags: ParsedFlags, policy: PolicyJson): void => {
   printObjects(io, flags, { ...policy, Datacenters: policy.Datacenters ?? null }, policyLines)
 }
 
-export const policyEntry = (policy: ApiPolicy, withMeta: boolean): readonly string[] => [
+export const policyEntry = (policy: PolicyJson, withMeta: boolean): readonly string[] => [
   `${policy.Name}:`,
   ...lines(14, [
     ['ID', policy.ID],
@@ -67,12 +66,12 @@ export const policyEntry = (policy: ApiPolicy, withMeta: boolean): readonly stri
   ]).map(indented),
 ]
 
-export const roleLines = (role: ApiRole, withMeta: boolean): readonly string[] => [
+export const roleLines = (role: RoleJson, withMeta: boolean): readonly string[] => [
   ...lines(14, [['ID', role.ID], ['Name', role.Name], ['Description', role.Description], ...metaPairs(role, withMeta)]),
   ...linkLines(role),
 ]
 
-export const roleEntry = (role: ApiRole, withMeta: boolean): readonly string[] => [
+export const roleEntry = (role: RoleJson, withMeta: boolean): readonly string[] => [
   `${role.Name}:`,
   ...[
     ...lines(14, [['ID', role.ID], ['Description', role.Description], ...metaPairs(role, withMeta)]),
@@ -80,7 +79,7 @@ export const roleEntry = (role: ApiRole, withMeta: boolean): readonly string[] =
   ].map(indented),
 ]
 
-export const authMethodLines = (method: AuthMethod, withMeta: boolean): readonly string[] => [
+export const authMethodLines = (method: AuthMethodJson, withMeta: boolean): readonly string[] => [
   ...lines(15, [
     ['Name', method.Name],
     ['Type', method.Type],
@@ -94,7 +93,7 @@ export const authMethodLines = (method: AuthMethod, withMeta: boolean): readonly
   JSON.stringify(method.Config ?? {}, null, 2),
 ]
 
-export const authMethodEntry = (method: AuthMethod, withMeta: boolean): readonly string[] => [
+export const authMethodEntry = (method: AuthMethodJson, withMeta: boolean): readonly string[] => [
   `${method.Name}:`,
   ...lines(15, [
     ['Type', method.Type],
@@ -107,7 +106,7 @@ export const authMethodEntry = (method: AuthMethod, withMeta: boolean): readonly
 const optionalPair = (name: string, value: string | undefined): readonly (readonly [string, string])[] =>
   value === undefined || value === '' ? [] : [[name, value]]
 
-const rulePairs = (rule: ApiBindingRule, withMeta: boolean): readonly (readonly [string, string])[] => [
+const rulePairs = (rule: BindingRuleJson, withMeta: boolean): readonly (readonly [string, string])[] => [
   ['AuthMethod', rule.AuthMethod],
   ['Description', rule.Description],
   ['BindType', rule.BindType],
@@ -117,15 +116,15 @@ const rulePairs = (rule: ApiBindingRule, withMeta: boolean): readonly (readonly 
   ...metaPairs(rule, withMeta),
 ]
 
-export const bindingRuleLines = (rule: ApiBindingRule, withMeta: boolean): readonly string[] =>
+export const bindingRuleLines = (rule: BindingRuleJson, withMeta: boolean): readonly string[] =>
   lines(14, [['ID', rule.ID], ...rulePairs(rule, withMeta)])
 
-export const bindingRuleEntry = (rule: ApiBindingRule, withMeta: boolean): readonly string[] => [
+export const bindingRuleEntry = (rule: BindingRuleJson, withMeta: boolean): readonly string[] => [
   `${rule.ID}:`,
   ...lines(14, rulePairs(rule, withMeta)).map(indented),
 ]
 
-export const templateLines = (template: ApiPolicyTemplate, withMeta: boolean): readonly string[] => [
+export const templateLines = (template: PolicyTemplateJson, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['Name', template.TemplateName],
     ['Description', template.Description],

@@ -1,3 +1,4 @@
+import type { LinkJson, ServiceIdentityJson, NodeIdentityJson, TemplatedPolicyJson } from '../../model/api/acl.js'
 import { readNodeIdentity, readServiceIdentity } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
@@ -9,15 +10,14 @@ import { readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
 import { resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
-import type { ApiLink, ApiNodeIdentity, ApiServiceIdentity, ApiTemplatedPolicy } from './objects.js'
 
 /** Policies, roles and identities specified by flags. */
 export interface FlagLinks {
-  readonly Policies: readonly ApiLink[]
-  readonly Roles: readonly ApiLink[]
-  readonly ServiceIdentities: readonly ApiServiceIdentity[]
-  readonly NodeIdentities: readonly ApiNodeIdentity[]
-  readonly TemplatedPolicies: readonly ApiTemplatedPolicy[]
+  readonly Policies: readonly LinkJson[]
+  readonly Roles: readonly LinkJson[]
+  readonly ServiceIdentities: readonly ServiceIdentityJson[]
+  readonly NodeIdentities: readonly NodeIdentityJson[]
+  readonly TemplatedPolicies: readonly TemplatedPolicyJson[]
 }
 
 /** The keys of {@link FlagLinks}. */
@@ -81,7 +81,7 @@ export const roleFlags: readonly FlagSpec[] = [
 /** Reads the link flags. With a `prefix`, reads the prefixed variants instead, such as `append-policy-id`. */
 export async function linksFromFlags(client: ApiClient, flags: ParsedFlags, io: Io, prefix = ''): Promise<FlagLinks> {
   const all = (name: string): readonly string[] => flags.values.get(prefix + name) ?? []
-  const links = async (kind: 'policy' | 'role'): Promise<readonly ApiLink[]> => [
+  const links = async (kind: 'policy' | 'role'): Promise<readonly LinkJson[]> => [
     ...(await Promise.all(all(`${kind}-id`).map(async id => ({ ID: await resolveId(client, kind, id) })))),
     ...all(`${kind}-name`).map(Name => ({ Name })),
   ]
@@ -96,7 +96,7 @@ export async function linksFromFlags(client: ApiClient, flags: ParsedFlags, io: 
 
 export const hasNoLinks = (links: FlagLinks): boolean => linkLists.every(list => links[list].length === 0)
 
-function serviceIdentity(text: string): ApiServiceIdentity {
+function serviceIdentity(text: string): ServiceIdentityJson {
   const parsed = readServiceIdentity(text)
   if (parsed === undefined)
     throw aclCommandError(
@@ -107,7 +107,7 @@ function serviceIdentity(text: string): ApiServiceIdentity {
   return Datacenters.length === 0 ? { ServiceName } : { ServiceName, Datacenters }
 }
 
-function nodeIdentity(text: string): ApiNodeIdentity {
+function nodeIdentity(text: string): NodeIdentityJson {
   const parsed = readNodeIdentity(text)
   if (parsed === undefined)
     throw aclCommandError(`Malformed -node-identity argument: ${JSON.stringify(text)}`, 'write NAME:DATACENTER')
@@ -119,7 +119,7 @@ export async function templatedPolicies(
   flags: ParsedFlags,
   io: Io,
   prefix: string,
-): Promise<readonly ApiTemplatedPolicy[]> {
+): Promise<readonly TemplatedPolicyJson[]> {
   const template = flagValue(flags, `${prefix}templated-policy`)
   const file = flagValue(flags, `${prefix}templated-policy-file`)
   if (template !== undefined && file !== undefined)
@@ -133,7 +133,7 @@ export async function templatedPolicies(
   return template === undefined ? [] : [{ TemplateName: template, ...variablesOf(variables) }]
 }
 
-function variablesOf(texts: readonly string[]): Pick<ApiTemplatedPolicy, 'TemplateVariables'> {
+function variablesOf(texts: readonly string[]): Pick<TemplatedPolicyJson, 'TemplateVariables'> {
   const [first, ...more] = texts
   if (first === undefined) return {}
   const [name = '', value = ''] = first.split(':')
@@ -142,7 +142,7 @@ function variablesOf(texts: readonly string[]): Pick<ApiTemplatedPolicy, 'Templa
   return { TemplateVariables: { Name: value } }
 }
 
-function fromFile(text: string, file: string): readonly ApiTemplatedPolicy[] {
+function fromFile(text: string, file: string): readonly TemplatedPolicyJson[] {
   let items: readonly HclItem[]
   try {
     items = parseHclItems(text, new LineMap(text))

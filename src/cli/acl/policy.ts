@@ -1,5 +1,6 @@
 import { errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type FlagSpec } from '../../lib/process/flags.js'
+import type { PolicyJson } from '../../model/api/acl.js'
 import { readDataText } from '../input/data-argument.js'
 import { accessorOf, idFromFlags, putPolicy, resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
@@ -15,9 +16,8 @@ import {
   type CommandContext,
   type ObjectKind,
 } from './object-commands.js'
-import type { ApiPolicy } from './objects.js'
 
-const policy: ObjectKind<ApiPolicy> = {
+const policy: ObjectKind<PolicyJson> = {
   noun: 'policy',
   listPath: '/v1/acl/policies',
   selectors: [idFlag('policy'), nameFlag('policy')],

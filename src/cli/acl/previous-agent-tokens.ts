@@ -5,9 +5,9 @@ import {
   filesPolicy,
   type AgentTokenKind,
 } from '../../model/acl/agent-token-names.js'
+import type { TokenJson, LinksJson } from '../../model/api/acl.js'
 import type { PreviousTokens } from './agent-token-specs.js'
 import { aclCommandError } from './command-errors.js'
-import type { ApiToken, Links } from './objects.js'
 
 interface AgentNode {
   readonly node: string
@@ -16,11 +16,11 @@ interface AgentNode {
 
 /** The tokens of one kind that an enrollment or an earlier run of `acl agent-tokens` has created for a node. */
 export function previousTokens(
-  all: readonly ApiToken[],
+  all: readonly TokenJson[],
   kind: AgentTokenKind,
   { node, datacenter }: AgentNode,
   isSame = (a: string, b: string): boolean => a === b,
-): readonly ApiToken[] {
+): readonly TokenJson[] {
   const descriptions = agentTokenDescriptions(kind, node, datacenter)
   return all.filter(({ Description }) => descriptions.some(one => isSame(one, Description)))
 }
@@ -29,8 +29,8 @@ export function previousTokens(
  * Returns what the new tokens of a node take over.
  * @param allServices lifts a limit to some services
  */
-export function inheritance(all: readonly ApiToken[], agent: AgentNode, allServices: boolean): PreviousTokens {
-  const replaced = (kind: AgentTokenKind): Links | undefined => {
+export function inheritance(all: readonly TokenJson[], agent: AgentNode, allServices: boolean): PreviousTokens {
+  const replaced = (kind: AgentTokenKind): LinksJson | undefined => {
     const token = originalToken(previousTokens(all, kind, agent, sameName))
     return allServices && kind === 'config_file_service_registration' ? { ...token, ServiceIdentities: null } : token
   }
@@ -38,14 +38,14 @@ export function inheritance(all: readonly ApiToken[], agent: AgentNode, allServi
 }
 
 /** Returns the token that an agent uses. The others are clones of it, which may have other permissions. */
-const originalToken = (previous: readonly ApiToken[]): ApiToken | undefined =>
+const originalToken = (previous: readonly TokenJson[]): TokenJson | undefined =>
   previous.toSorted((a, b) => a.CreateIndex - b.CreateIndex)[0]
 
 /**
  * The service identities of a node's token for its files if it lacks the shared policy, as after a limited join token.
  * @throws MusterError if the node has enrolled, but that token is gone
  */
-function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links | undefined {
+function serviceLimit(all: readonly TokenJson[], agent: AgentNode): LinksJson | undefined {
   // Another spelling needs tokens of its own, but is the same node.
   const previous = previousTokens(all, 'config_file_service_registration', agent, sameName)
   const ofEnrollment = agentTokenDescription('agent', agent.node, agent.datacenter, 'join')

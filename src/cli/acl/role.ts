@@ -1,4 +1,5 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import type { RoleJson } from '../../model/api/acl.js'
 import { idFromFlags, readObject, resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import { idFlag, nameFlag, noMergeFlag, stringFlag } from './flags.js'
@@ -15,9 +16,8 @@ import {
   updateCommand,
   type ObjectKind,
 } from './object-commands.js'
-import type { ApiRole } from './objects.js'
 
-const role: ObjectKind<ApiRole> = {
+const role: ObjectKind<RoleJson> = {
   noun: 'role',
   listPath: '/v1/acl/roles',
   selectors: [idFlag('role'), nameFlag('role')],

@@ -1,9 +1,9 @@
 import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
+import type { TokenJson } from '../../model/api/acl.js'
 import { grantFlags, hasNoLinks, linkLists, linksFromFlags, roleFlags, type FlagLinks } from './link-flags.js'
 import { boolFlag } from './flags.js'
 import { mergedLinks, withTemplateUpdates, type LinkList } from './merge.js'
 import type { CommandContext } from './object-commands.js'
-import type { ApiToken } from './objects.js'
 
 /** The flag that retains the existing entries of each link list. */
 const mergeFlags: Readonly<Record<LinkList, string>> = {
@@ -25,7 +25,7 @@ export const appendLinkFlags: readonly FlagSpec[] = [...grantFlags, ...roleFlags
   .map(flag => ({ ...flag, name: `append-${flag.name}`, help: `${flag.help}; added to the existing ones` }))
 
 /** Returns a token's links after `acl token update`. */
-export async function linksAfter({ client, flags, io }: CommandContext, before: ApiToken): Promise<object> {
+export async function linksAfter({ client, flags, io }: CommandContext, before: TokenJson): Promise<object> {
   const specified = await linksFromFlags(client, flags, io)
   const appended = await linksFromFlags(client, flags, io, 'append-')
   const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0

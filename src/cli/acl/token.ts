@@ -2,10 +2,11 @@ import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
 import { replaceSecretFile } from '../../lib/fs/durable-files.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import type { TokenJson, ExpandedTokenJson } from '../../model/api/acl.js'
 import type { ApiClient } from '../api/client.js'
 import { putObject, readObject, resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
-import { expandedLines, type ExpandedToken } from './expanded-token.js'
+import { expandedLines } from './expanded-token.js'
 import { boolFlag, stringFlag, tokenIdFlag } from './flags.js'
 import { printObjects } from './format-fields.js'
 import { tokenEntry, tokenLines } from './format-objects.js'
@@ -21,10 +22,9 @@ import {
   updateCommand,
   type ObjectKind,
 } from './object-commands.js'
-import type { ApiToken } from './objects.js'
 import { appendLinkFlags, linksAfter, mergeLinkFlags } from './token-links.js'
 
-const token: ObjectKind<ApiToken> = {
+const token: ObjectKind<TokenJson> = {
   noun: 'token',
   listPath: '/v1/acl/tokens',
   selectors: [tokenIdFlag],
@@ -109,7 +109,7 @@ export const commands = {
       const isExpanded = flagIsSet(flags, 'expanded')
       const missing = `Token not found with ID ${JSON.stringify(flagText(flags, 'id'))}`
       const query = isExpanded ? { expanded: 'true' } : {}
-      const item = await readObject<ExpandedToken>(client, `/v1/acl/token/${key}`, missing, query)
+      const item = await readObject<ExpandedTokenJson>(client, `/v1/acl/token/${key}`, missing, query)
       printObjects(io, flags, item, isExpanded ? expandedLines : tokenLines)
     },
   }),
@@ -133,7 +133,7 @@ export const commands = {
     ],
     errorPrefix: flags => `Failed to update token ${flagText(flags, 'id')}`,
     read: (client, path) =>
-      client.get<ApiToken>(path).catch((error: unknown) => {
+      client.get<TokenJson>(path).catch((error: unknown) => {
         throw aclCommandError(`Error when retrieving current token: ${errorMessage(error)}`)
       }),
     body: async (context, before) => {
@@ -165,7 +165,7 @@ export const commands = {
       const { client, flags, io } = context
       const id = await token.resolve(context)
       const body = { Description: flagText(flags, 'description') }
-      token.print(io, flags, await putObject<ApiToken>(client, `/v1/acl/token/${id}/clone`, body))
+      token.print(io, flags, await putObject<TokenJson>(client, `/v1/acl/token/${id}/clone`, body))
     },
   }),
   delete: deleteCommand(token, {
@@ -175,7 +175,7 @@ export const commands = {
 }
 
 /** Deletes the token if its secret cannot be written, since nobody could use it. */
-async function writeSecret(client: ApiClient, { AccessorID, SecretID }: ApiToken, file: string): Promise<void> {
+async function writeSecret(client: ApiClient, { AccessorID, SecretID }: TokenJson, file: string): Promise<void> {
   try {
     await replaceSecretFile(file, SecretID)
   } catch (error) {

@@ -1,4 +1,5 @@
 import { printable } from '../../lib/text/printable.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -12,7 +13,7 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
-    const { Stats } = await client.get<{ Stats: Record<string, Record<string, string>> }>('/v1/agent/self')
+    const { Stats } = await client.get<AgentSelfJson>('/v1/agent/self')
     if (json) {
       printJson(io, Stats)
       return 0

@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { isLoopback } from '../../lib/net/listen.js'
-import { agentListeners, type AgentListeners } from '../api/agent-listeners.js'
+import type { MemberJson } from '../../model/api/agent.js'
+import { agentListeners } from '../api/agent-listeners.js'
 import type { ApiClient } from '../api/client.js'
 import { isLocalAgent } from '../api/is-local-agent.js'
 import type { Io } from '../output/io.js'
@@ -35,7 +36,7 @@ export async function stopAgent(
 }
 
 /** Returns the agent's cluster address, unless a connection from here to that address would reach another process. */
-async function clusterListener(client: ApiClient): Promise<AgentListeners['Member']> {
+async function clusterListener(client: ApiClient): Promise<MemberJson | null | undefined> {
   const { Config, Member } = await agentListeners(client)
   const isOtherLoopback = isLoopback(Member?.Addr ?? '') && !(await isLocalAgent(client))
   return Config?.HasClusterPort === false || isOtherLoopback ? undefined : Member
@@ -45,7 +46,7 @@ async function clusterListener(client: ApiClient): Promise<AgentListeners['Membe
  * A draining agent responds with 503. It closes its HTTP port first and its cluster port last. An agent that has
  * replaced it responds with 200 at the level "started", even if it has no leader yet.
  */
-async function isStopping(client: ApiClient, member: AgentListeners['Member']): Promise<boolean> {
+async function isStopping(client: ApiClient, member: MemberJson | null | undefined): Promise<boolean> {
   const response = await client
     .request('GET', '/v1/agent/ready', { level: 'started' }, undefined, AbortSignal.timeout(probeTimeoutMs))
     .catch(() => undefined)

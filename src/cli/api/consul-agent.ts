@@ -1,16 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { previousRelease } from '../../version.js'
 import type { ApiClient } from './client.js'
-
-/** The part of `/v1/agent/self` that distinguishes Consul from muster. */
-interface AgentSelfVersion {
-  readonly Config?: { readonly Version?: string; readonly MusterVersion?: string }
-}
 
 /** Returns the version of a Consul agent, or undefined for a muster agent or one that reports no version. */
 export async function consulVersion(client: ApiClient): Promise<string | undefined> {
   try {
-    const { Config } = await client.get<AgentSelfVersion>('/v1/agent/self')
+    const { Config } = await client.get<Partial<AgentSelfJson>>('/v1/agent/self')
     return Config?.MusterVersion === undefined ? Config?.Version : undefined
   } catch (error) {
     if (error instanceof MusterError || error instanceof SyntaxError) return undefined

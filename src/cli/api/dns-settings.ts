@@ -1,10 +1,9 @@
+import type { SettingJson } from '../../model/api/config.js'
 import { byService } from '../../model/catalog/by-service.js'
 import type { ServeCritical } from '../../model/catalog/serve-critical.js'
 
 /** The route that has an agent's settings. It requires `agent:read`. */
 export const settingsPath = '/v1/agent/config/settings'
-
-export type SettingRows = readonly { readonly Key: string; readonly Value: unknown }[]
 
 /** The settings that decide which instances an agent's DNS serves. */
 export interface DnsSettings {
@@ -12,7 +11,7 @@ export interface DnsSettings {
   readonly serveCritical: (service: string) => ServeCritical
 }
 
-export function dnsSettingsOf(rows: SettingRows): DnsSettings {
+export function dnsSettingsOf(rows: readonly SettingJson[]): DnsSettings {
   const setting = (key: string): unknown => rows.find(({ Key }) => Key === `dns_config.${key}`)?.Value
   const configured = (setting('serve_critical') ?? {}) as Record<string, ServeCritical>
   const lookUp = byService<ServeCritical>(configured, false)

@@ -1,9 +1,5 @@
+import type { DeclaredListJson } from '../../model/api/catalog.js'
 import { unexpected, type ApiClient, type ApiQuery } from './client.js'
-
-interface DeclaredList {
-  readonly Objects: readonly { readonly ID: string; readonly Origin: string }[]
-  readonly More: boolean
-}
 
 /**
  * Returns the positions at which the servers' files declare objects, by ID. Consul declares none.
@@ -19,7 +15,7 @@ export async function readOrigins(
     const response = await client.request('GET', `/v1/declared/${type}`, { ...query, after })
     if (response.status === 404) return origins
     if (response.status !== 200) throw unexpected(response)
-    const { Objects, More } = JSON.parse(response.body) as DeclaredList
+    const { Objects, More } = JSON.parse(response.body) as DeclaredListJson
     for (const { ID, Origin } of Objects) origins.set(ID, Origin)
     after = Objects.at(-1)?.ID
     if (!More) return origins

@@ -1,3 +1,4 @@
+import type { NodeDetailsJson } from '../../model/api/catalog.js'
 import { declaredNodeId } from '../../model/catalog/declared.js'
 import type { ApiClient } from '../api/client.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
@@ -10,5 +11,5 @@ export async function declaredAt(
   if (ID !== declaredNodeId(Node)) return undefined
   const path = `/v1/internal/ui/node/${pathSegment(Node)}`
   const { status, body } = await client.request('GET', path, { stale: '' })
-  return status === 200 ? (JSON.parse(body) as { readonly DeclaredAt?: string }).DeclaredAt : undefined
+  return status === 200 ? (JSON.parse(body) as NodeDetailsJson).DeclaredAt : undefined
 }

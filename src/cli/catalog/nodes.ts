@@ -1,5 +1,6 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
+import type { NodeJson } from '../../model/api/catalog.js'
 import { ApiClient, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
@@ -10,20 +11,9 @@ import { table } from '../output/table.js'
 import { declaredAt } from './declared-node.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
-interface Node {
-  readonly ID: string
-  readonly Node: string
-  readonly Address: string
-  readonly Datacenter: string
-  readonly TaggedAddresses: Readonly<Record<string, string>> | null
-  readonly Meta: Readonly<Record<string, string>> | null
-  /** The Consul cluster that the node is mirrored from. */
-  readonly Origin?: string
-}
-
 /** A service instance has its node's metadata in `NodeMeta`. */
-interface CatalogInstanceRow extends Node {
-  readonly NodeMeta: Node['Meta']
+interface CatalogInstanceRow extends NodeJson {
+  readonly NodeMeta: NodeJson['Meta']
 }
 
 export const command: CliCommand = {
@@ -67,7 +57,7 @@ export const command: CliCommand = {
     const service = flagValue(flags, 'service')
     const { body: nodes, hidden } =
       service === undefined
-        ? await getList<Node[]>(client, '/v1/catalog/nodes', query)
+        ? await getList<NodeJson[]>(client, '/v1/catalog/nodes', query)
         : await nodesOfService(client, service, query)
     if (nodes.length === 0)
       reportEmpty(io, hidden, !json && 'No nodes match the given query - try expanding your search.')
@@ -81,25 +71,25 @@ export const command: CliCommand = {
 }
 
 /** Returns one row per node, even if it runs several instances. */
-async function nodesOfService(client: ApiClient, service: string, query: ApiQuery): Promise<Listing<Node[]>> {
+async function nodesOfService(client: ApiClient, service: string, query: ApiQuery): Promise<Listing<NodeJson[]>> {
   const found = await getList<CatalogInstanceRow[]>(client, `/v1/catalog/service/${pathSegment(service)}`, query)
   const byName = new Map(found.body.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }]))
   return { ...found, body: [...byName.values()] }
 }
 
-const standard = (nodes: readonly Node[]): string[][] => [
+const standard = (nodes: readonly NodeJson[]): string[][] => [
   ['Node', 'ID', 'Address', 'DC'],
   ...nodes.map(node => [node.Node, node.ID.slice(0, 8), node.Address, node.Datacenter]),
 ]
 
-const withOrigins = (client: ApiClient, nodes: readonly Node[]): Promise<readonly Node[]> =>
+const withOrigins = (client: ApiClient, nodes: readonly NodeJson[]): Promise<readonly NodeJson[]> =>
   mapConcurrently(nodes, 16, async node => {
     const Origin = await declaredAt(client, node)
     return Origin === undefined ? node : { ...node, Origin }
   })
 
 /** The Origin column appears only if some nodes are mirrored from Consul or declared in files. */
-function detailed(nodes: readonly Node[]): string[][] {
+function detailed(nodes: readonly NodeJson[]): string[][] {
   const hasOrigins = nodes.some(({ Origin }) => Origin !== undefined)
   return [
     ['Node', 'ID', 'Address', 'DC', 'TaggedAddresses', 'Meta', ...(hasOrigins ? ['Origin'] : [])],

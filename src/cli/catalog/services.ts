@@ -1,4 +1,5 @@
 import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
+import type { ServiceJson } from '../../model/api/catalog.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
@@ -63,14 +64,14 @@ export const command: CliCommand = {
 }
 
 async function ofNode(client: ApiClient, node: string): Promise<Listing<Record<string, string[]>>> {
-  const found = await getList<{ Services: Record<string, { Service: string; Tags: string[] }> } | null>(
+  const found = await getList<{ Services: Record<string, ServiceJson> } | null>(
     client,
     `/v1/catalog/node/${pathSegment(node)}`,
   )
   const tags = new Map<string, Set<string>>()
   for (const service of Object.values(found.body?.Services ?? {})) {
     const known = tags.get(service.Service) ?? new Set()
-    tags.set(service.Service, new Set([...known, ...service.Tags]))
+    tags.set(service.Service, new Set([...known, ...(service.Tags ?? [])]))
   }
   return { ...found, body: Object.fromEntries([...tags].map(([name, set]) => [name, [...set]])) }
 }

@@ -3,6 +3,7 @@ import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable, printableLines } from '../../lib/text/printable.js'
+import type { ChangeLogJson } from '../../model/api/changes.js'
 import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { reportEmpty, whyHidden } from '../api/hidden-results.js'
@@ -11,7 +12,6 @@ import { formatFlag, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { table } from '../output/table.js'
 import { localTime } from './local-time.js'
-import type { ChangeReport } from './report.js'
 import { timeWindow } from './time-window.js'
 import { parseDuration } from '../../lib/time/duration.js'
 
@@ -94,7 +94,7 @@ function queryOf(flags: ParsedFlags): ApiQuery {
   }
 }
 
-function noChanges(flags: ParsedFlags, { Unresponsive }: ChangeReport): string {
+function noChanges(flags: ParsedFlags, { Unresponsive }: ChangeLogJson): string {
   if (Unresponsive.length > 0) return 'Nothing was found, but the search is incomplete.'
   return flagValue(flags, 'key') === undefined
     ? 'No changes match.'
@@ -108,10 +108,10 @@ async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSi
       hint: 'set -http-addr to the address of a muster agent',
     })
   if (response.status !== 200) throw unexpected(response)
-  return { report: JSON.parse(response.body) as ChangeReport, hidden: whyHidden(response) }
+  return { report: JSON.parse(response.body) as ChangeLogJson, hidden: whyHidden(response) }
 }
 
-function printChanges(io: Io, { Changes }: ChangeReport, isJson: boolean): void {
+function printChanges(io: Io, { Changes }: ChangeLogJson, isJson: boolean): void {
   const now = new Date()
   if (isJson) io.out(Changes.map(change => `${printable(JSON.stringify(change))}\n`).join(''))
   else {
@@ -120,13 +120,19 @@ function printChanges(io: Io, { Changes }: ChangeReport, isJson: boolean): void 
   }
 }
 
-const missingServers = ({ Unresponsive }: ChangeReport): string =>
+const missingServers = ({ Unresponsive }: ChangeLogJson): string =>
   Unresponsive.length === 0
     ? ''
     : `Warning: no response from ${printable(Unresponsive.join(', '))}. Changes recorded there are missing unless another server has copied them.\n`
 
 /** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
-async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
+async function follow(
+  client: ApiClient,
+  query: ApiQuery,
+  first: ChangeLogJson,
+  io: Io,
+  isJson: boolean,
+): Promise<void> {
   io.exitOnClosedOutput?.()
   let after = first.Cursor
   let warning = missingServers(first)

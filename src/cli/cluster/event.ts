@@ -1,5 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, selectsOne } from '../../lib/process/flags.js'
+import type { EventJson } from '../../model/api/data.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -63,7 +64,7 @@ export const command: CliCommand = {
     await client.get('/v1/agent/self')
     const response = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
     if (response.status !== 200) throw unexpected(response)
-    const event = JSON.parse(response.body) as { readonly ID: string }
+    const event = JSON.parse(response.body) as EventJson
     if (json) printJson(io, event)
     else io.out(`Event ID: ${event.ID}\n`)
     return 0

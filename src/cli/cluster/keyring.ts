@@ -1,19 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
+import type { JoinTokenJson } from '../../model/api/acl.js'
+import type { KeyringPoolJson } from '../../model/api/operator.js'
 import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import type { ApiJoinToken } from '../join-token/list.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-
-interface KeyringPoolRow {
-  readonly WAN: boolean
-  readonly Datacenter: string
-  readonly Keys: Readonly<Record<string, number>>
-  readonly PrimaryKeys: Readonly<Record<string, number>> | null
-  readonly NumNodes: number
-}
 
 /** Keyring operations: flag, HTTP method and progress message. */
 const changes = [
@@ -67,7 +60,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     if (change === undefined) {
       if (!json) io.out('==> Gathering installed encryption keys...\n\n')
-      const pools = (await client.get<KeyringPoolRow[]>('/v1/operator/keyring', query)).map(pool =>
+      const pools = (await client.get<KeyringPoolJson[]>('/v1/operator/keyring', query)).map(pool =>
         flagIsSet(flags, 'list-primary') ? { ...pool, Keys: pool.PrimaryKeys ?? {} } : pool,
       )
       if (json) printJson(io, pools)
@@ -92,7 +85,7 @@ export const command: CliCommand = {
 
 /** Names the join tokens that were valid until the primary key changed, if the caller may list them. */
 async function rotatedJoinTokens(client: ApiClient): Promise<string> {
-  const tokens = await client.get<readonly ApiJoinToken[]>('/v1/acl/join-tokens').catch(() => [])
+  const tokens = await client.get<readonly JoinTokenJson[]>('/v1/acl/join-tokens').catch(() => [])
   return tokens
     .filter(({ Status }) => Status === 'key-rotated')
     .map(({ ID, Description }) => (Description === '' ? ID : `${ID} (${printable(Description)})`))
@@ -108,7 +101,7 @@ function parameters(flags: ParsedFlags, listing: boolean): ApiQuery {
   return { 'relay-factor': relay === 0 ? undefined : String(relay), 'local-only': local ? 'true' : undefined }
 }
 
-const poolText = ({ WAN, Datacenter, NumNodes, Keys }: KeyringPoolRow): string =>
+const poolText = ({ WAN, Datacenter, NumNodes, Keys }: KeyringPoolJson): string =>
   `${WAN ? 'WAN' : `${Datacenter} (LAN)`}:\n${Object.entries(Keys)
     .map(([key, count]) => `  ${key} [${count}/${NumNodes}]\n`)
     .join('')}`

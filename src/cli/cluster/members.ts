@@ -1,6 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { addTo } from '../../lib/data/grouped.js'
+import type { MemberJson } from '../../model/api/agent.js'
 import { buildOf } from '../../version.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -8,21 +9,6 @@ import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
-
-interface MemberRow {
-  readonly Name: string
-  readonly Addr: string
-  readonly Port: number
-  readonly Status: number
-  readonly ProtocolCur: number
-  readonly Tags: Readonly<Record<string, string>>
-  /**
-   * Set if the member's status is unknown: the time of last contact, or '' if there was none since the agent started.
-   */
-  readonly UnheardSince?: string
-  /** Set if the member counts as alive although it sends no heartbeats. */
-  readonly Absence?: { readonly Reason: string; readonly Since: string }
-}
 
 const statusNames = ['none', 'alive', 'leaving', 'left', 'failed']
 
@@ -64,7 +50,7 @@ export const command: CliCommand = {
     const status = pattern(flagValue(flags, 'status') ?? '.*')
     const wan = flagIsSet(flags, 'wan')
     const client = await ApiClient.connect(flags, io)
-    const { body, headers, hidden } = await getList<MemberRow[]>(client, '/v1/agent/members', {
+    const { body, headers, hidden } = await getList<MemberJson[]>(client, '/v1/agent/members', {
       ...(wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' }),
       filter: flagValue(flags, 'filter'),
     })
@@ -86,7 +72,7 @@ export const command: CliCommand = {
 }
 
 /** Returns a note about members with unknown status. Without a leader, the agent shows their last known status. */
-export function unknownStatusNote(members: readonly Pick<MemberRow, 'Name' | 'UnheardSince'>[]): string {
+export function unknownStatusNote(members: readonly Pick<MemberJson, 'Name' | 'UnheardSince'>[]): string {
   const bySince = new Map<string, string[]>()
   for (const { Name, UnheardSince: since } of members) if (since !== undefined) addTo(bySince, since, Name)
   return [...bySince]
@@ -97,7 +83,7 @@ export function unknownStatusNote(members: readonly Pick<MemberRow, 'Name' | 'Un
     .join('')
 }
 
-function absenceNote({ Name, Absence }: MemberRow): string {
+function absenceNote({ Name, Absence }: MemberJson): string {
   if (Absence === undefined) return ''
   const state = Absence.Reason === 'restarting' ? 'restarting' : 'not in contact with a server'
   return `${Name}: ${state} since ${Absence.Since}; the results of its checks may be outdated\n`
@@ -113,12 +99,12 @@ function pattern(text: string): RegExp {
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-const segment = ({ Tags }: MemberRow): string =>
+const segment = ({ Tags }: MemberJson): string =>
   Tags.role === 'consul' ? '<all>' : Tags.segment === undefined || Tags.segment === '' ? '<default>' : Tags.segment
 
-const address = ({ Addr, Port }: MemberRow): string => `${Addr.includes(':') ? `[${Addr}]` : Addr}:${Port}`
+const address = ({ Addr, Port }: MemberJson): string => `${Addr.includes(':') ? `[${Addr}]` : Addr}:${Port}`
 
-const standard = (members: readonly MemberRow[]): string[][] => [
+const standard = (members: readonly MemberJson[]): string[][] => [
   ['Node', 'Address', 'Status', 'Type', 'Build', 'Protocol', 'DC', 'Segment'],
   ...members.map(member => [
     member.Name,
@@ -132,7 +118,7 @@ const standard = (members: readonly MemberRow[]): string[][] => [
   ]),
 ]
 
-const detailed = (members: readonly MemberRow[]): string[][] => [
+const detailed = (members: readonly MemberJson[]): string[][] => [
   ['Node', 'Address', 'Status', 'Tags'],
   ...members.map(member => [
     member.Name,

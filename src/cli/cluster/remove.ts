@@ -1,18 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'
+import type { MachineRemovalJson } from '../../model/api/operator.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
-
-interface Removal {
-  readonly Node: string
-  readonly Server: boolean
-  readonly RenamedTo?: string
-  readonly DeletedTokens: readonly string[]
-  readonly RemainingTokens: readonly string[]
-}
 
 export const command: CliCommand = {
   usage: 'remove [options] NODE',
@@ -30,7 +23,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const response = await client.request('DELETE', `/v1/operator/machine/${pathSegment(node)}`)
     if (response.status !== 200) throw unexpected(response)
-    const { Node, Server, RenamedTo, DeletedTokens, RemainingTokens } = JSON.parse(response.body) as Removal
+    const { Node, Server, RenamedTo, DeletedTokens, RemainingTokens } = JSON.parse(response.body) as MachineRemovalJson
     const removed = RenamedTo === undefined ? Node : `the previous name ${Node}`
     io.out(`Removed ${printable(removed)}, and deleted ${DeletedTokens.length} of its tokens.\n`)
     if (RenamedTo !== undefined) {

@@ -1,3 +1,5 @@
+import type { AgentSelfJson } from '../../model/api/agent.js'
+import type { NodeCoordinateJson, DatacenterCoordinatesJson } from '../../model/api/catalog.js'
 import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
@@ -7,20 +9,6 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { getList } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-
-interface CoordinateRow {
-  readonly Node: string
-  readonly Coord: {
-    readonly Vec: readonly number[]
-    readonly Error: number
-    readonly Adjustment: number
-    readonly Height: number
-  }
-}
-
-interface AgentSelfName {
-  readonly Config: { readonly NodeName: string; readonly Datacenter: string }
-}
 
 export const command: CliCommand = {
   usage: 'rtt [options] NODE1 [NODE2]',
@@ -66,12 +54,12 @@ type CoordinateLookup = (name: string) => Coordinate
 async function agentName(client: ApiClient, wan: boolean): Promise<string> {
   const {
     Config: { NodeName: name, Datacenter: datacenter },
-  } = await client.get<AgentSelfName>('/v1/agent/self')
+  } = await client.get<AgentSelfJson>('/v1/agent/self')
   return wan ? `${name}.${datacenter}` : name
 }
 
 async function nodeCoordinates(client: ApiClient): Promise<CoordinateLookup> {
-  const { body: entries, hidden } = await getList<readonly CoordinateRow[]>(client, '/v1/coordinate/nodes')
+  const { body: entries, hidden } = await getList<readonly NodeCoordinateJson[]>(client, '/v1/coordinate/nodes')
   return name =>
     requireCoordinate(
       entries.find(({ Node }) => sameName(Node, name)),
@@ -87,10 +75,7 @@ async function serverCoordinates(client: ApiClient, names: readonly string[]): P
         hint: 'write NODE.DATACENTER, as "muster members -wan" shows it',
       })
   }
-  const datacenters =
-    await client.get<readonly { readonly Datacenter: string; readonly Coordinates: readonly CoordinateRow[] }[]>(
-      '/v1/coordinate/datacenters',
-    )
+  const datacenters = await client.get<readonly DatacenterCoordinatesJson[]>('/v1/coordinate/datacenters')
   return name =>
     requireCoordinate(
       datacenters.flatMap(({ Datacenter, Coordinates }) =>
@@ -100,7 +85,7 @@ async function serverCoordinates(client: ApiClient, names: readonly string[]): P
     )
 }
 
-function requireCoordinate(row: CoordinateRow | undefined, name: string, hidden?: string): Coordinate {
+function requireCoordinate(row: NodeCoordinateJson | undefined, name: string, hidden?: string): Coordinate {
   const coordinate = coordinateOf(row)
   if (coordinate === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
@@ -110,7 +95,7 @@ function requireCoordinate(row: CoordinateRow | undefined, name: string, hidden?
   return coordinate
 }
 
-const coordinateOf = (entry: CoordinateRow | undefined): Coordinate | undefined =>
+const coordinateOf = (entry: NodeCoordinateJson | undefined): Coordinate | undefined =>
   entry && {
     vec: entry.Coord.Vec,
     error: entry.Coord.Error,

@@ -1,6 +1,7 @@
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { orNone } from '../../lib/text/or-none.js'
 import { printable } from '../../lib/text/printable.js'
+import type { PlanJson, ConfigChangeJson, RestartJson } from '../../model/api/config.js'
 import { styled } from '../output/style.js'
 
 export interface OnHosts {
@@ -8,40 +9,9 @@ export interface OnHosts {
   readonly Hosts?: readonly string[]
 }
 
-/** A difference between the config files and the running state, as reported by `plan` and `reload`. */
-export interface ChangeRow extends OnHosts {
-  readonly Op: 'add' | 'change' | 'remove'
-  /** For example `service`, `check`, `policy` or `auth-method`. */
-  readonly Kind: string
-  readonly ID: string
-  /** `conf/web3.json:4` */
-  readonly Origin: string
-  /** For example `priority: 1 -> 2`. */
-  readonly Details?: readonly string[]
-}
-
-export interface RestartRow extends OnHosts {
-  readonly Key: string
-  readonly Running: unknown
-  readonly Written: unknown
-  readonly Origin: string
-}
-
-export interface DiagnosticRow {
-  readonly Severity: 'error' | 'warning'
-  readonly Text: string
-}
-
-/** The response of `GET /v1/agent/plan` and `PUT /v1/agent/reload?format=json`. */
-export interface ChangeReport {
-  readonly Outcome: 'applied' | 'partly' | 'refused' | 'planned'
-  readonly Changes: readonly ChangeRow[]
-  readonly Settings: readonly string[]
-  readonly NeedsRestart: readonly RestartRow[]
-  readonly Diagnostics: readonly DiagnosticRow[]
-  readonly ExpandsEnv?: boolean
-  /** ACLs have removed changes from the report. */
-  readonly HasHiddenChanges?: boolean
+/** An agent's plan or reload, or the plan of two directories. */
+export interface ChangeReport extends PlanJson {
+  readonly Changes: readonly (ConfigChangeJson & OnHosts)[]
   /** The values of all changed settings. Only set for a plan of two directories. */
   readonly SettingValues?: readonly (OnHosts & { readonly Key: string; readonly Old: unknown; readonly New: unknown })[]
   /** All machines that `plan -hosts` has compared. */
@@ -50,10 +20,6 @@ export interface ChangeReport {
   readonly LostServices?: readonly { readonly Name: string; readonly Hosts: readonly string[] }[]
   /** The hosts of each stage of a deployment. Only set by `plan -stages`. */
   readonly Stages?: readonly (readonly string[])[]
-  /** Duration in milliseconds. Only set for reloads. */
-  readonly Took?: number
-  /** The automatic reloads of the last minute, oldest first. Only set for reloads. */
-  readonly AlreadyApplied?: readonly (Pick<ChangeReport, 'Changes' | 'Settings'> & { readonly At: string })[]
 }
 
 const marks = { add: '+', change: '~', remove: '-' } as const
@@ -84,7 +50,7 @@ export const hiddenChangesNote = ({ HasHiddenChanges }: ChangeReport): string =>
     : ''
 
 /** A setting has no origin if no file sets it: it is back at its default, or derived from another one. */
-function restartLine({ Key, Running, Written, Origin }: RestartRow): string {
+function restartLine({ Key, Running, Written, Origin }: RestartJson): string {
   const [running, written] = [Running, Written].map(value => formatValue(orNone(value)))
   const text = `${Key} needs a restart: running ${running}`
   return printable(Origin === '' ? `${text}, new ${written}` : `${Origin} ${text}, file ${written}`)
@@ -92,7 +58,7 @@ function restartLine({ Key, Running, Written, Origin }: RestartRow): string {
 
 /** `2 added, 1 changed, 0 removed` */
 export function changeSummary({ Changes }: ChangeReport): string {
-  const count = (op: ChangeRow['Op']): number => Changes.filter(change => change.Op === op).length
+  const count = (op: ConfigChangeJson['Op']): number => Changes.filter(change => change.Op === op).length
   return `${count('add')} added, ${count('change')} changed, ${count('remove')} removed`
 }
 

@@ -2,6 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, selectsOne, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
+import type { TemplatePreviewJson } from '../../model/api/config.js'
 import { changeLines, changeSummary, hiddenChangesNote, isChangeReport, type ChangeReport } from './changes.js'
 import { linesByHosts } from './host-changes.js'
 import { ApiClient } from '../api/client.js'
@@ -39,18 +40,6 @@ const layoutFlags: readonly FlagSpec[] = [
     help: 'with -hosts or deploy.json5, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
   },
 ]
-
-interface TemplatePreviewRow {
-  readonly Destination: string
-  readonly Diff: string
-  readonly Error: string
-  readonly Warning: string
-}
-
-interface ReloadPlanResponse extends ChangeReport {
-  /** Absent in the plan of two directories. */
-  readonly Templates?: readonly TemplatePreviewRow[]
-}
 
 export const command: CliCommand = {
   usage: 'plan [options] [OLD NEW]',
@@ -102,7 +91,7 @@ export const command: CliCommand = {
   },
 }
 
-async function planOfAgent(flags: ParsedFlags, io: Io): Promise<ReloadPlanResponse> {
+async function planOfAgent(flags: ParsedFlags, io: Io): Promise<ChangeReport> {
   const client = await ApiClient.connect(flags, io)
   const report = await getMusterOnly<unknown>(client, '/v1/agent/plan', 'reload plan')
   if (!isChangeReport(report)) throw new MusterError('CLI_ANSWER', 'the response is not a plan')
@@ -117,7 +106,7 @@ async function planOfAgent(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
   return report
 }
 
-async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanResponse> {
+async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ChangeReport> {
   const [oldPath = '', newPath = '', ...more] = flags.positional
   if (oldPath === '' || newPath === '' || more.length > 0)
     throw new MusterError('USAGE', 'plan compares either two directories, or an agent with its own files', {
@@ -144,7 +133,7 @@ const settingsSummary = ({ SettingValues = [] }: ChangeReport): string =>
 const isEmpty = ({ Changes, Settings, NeedsRestart, HasHiddenChanges }: ChangeReport): boolean =>
   HasHiddenChanges !== true && Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
 
-function previewLines({ Destination, Diff, Error, Warning }: TemplatePreviewRow): string {
+function previewLines({ Destination, Diff, Error, Warning }: TemplatePreviewJson): string {
   if (Error + Warning !== '') return `\n${Destination} would not be written: ${Error}${Warning}\n\n`
   return Diff === '' ? '' : `\n--- ${Destination}\n+++ ${Destination}\n${Diff}\n`
 }

@@ -7,6 +7,7 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { makePrivate } from '../../lib/fs/private-files.js'
 import { packTar, type TarFile } from '../../backup/index.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -60,7 +61,7 @@ export const command: CliCommand = {
     const name = flagValue(flags, 'output') ?? `consul-debug-${Math.floor(Date.now() / 1000)}`
     const output = path.resolve(io.cwd, archive ? `${name}.tar.gz` : name)
     const client = await ApiClient.connect(flags, io)
-    const { Config } = await client.get<{ Config: { MusterVersion?: string; Version: string } }>('/v1/agent/self')
+    const { Config } = await client.get<AgentSelfJson>('/v1/agent/self')
     const metadata = {
       AgentVersion: Config.MusterVersion ?? Config.Version,
       Interval: formatDuration(plan.interval),

@@ -20,13 +20,15 @@ import { chunks } from '../../lib/data/chunks.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
+import type { NodeServicesJson, InstanceJson } from '../../model/api/catalog.js'
+import type { SettingJson } from '../../model/api/config.js'
+import type { MirrorStateJson } from '../../model/api/operator.js'
 import { unmetTexts, type FleetStatus, type ServersStatus } from '../../model/fleet-status.js'
 import { manifestTooLarge, type Manifest } from '../../model/manifest.js'
 import { withShortCommits } from '../../model/revision.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
-import { dnsSettingsOf, settingsPath, type SettingRows } from '../api/dns-settings.js'
+import { dnsSettingsOf, settingsPath } from '../api/dns-settings.js'
 import { isTransient } from '../api/is-transient.js'
-import type { MirrorState } from '../mirror/state.js'
 import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
@@ -50,17 +52,6 @@ export interface ClusterDeps extends ClusterOptions {
   readonly io: Pick<Io, 'err'>
 }
 
-interface HealthRow {
-  readonly Node: { readonly Node: string; readonly Meta: LiveInstance['node']['meta'] }
-  readonly Service: {
-    readonly ID: string
-    readonly Service: string
-    readonly Tags: readonly string[] | null
-    readonly Meta: LiveInstance['service']['meta']
-  }
-  readonly Checks: readonly { readonly CheckID: string; readonly Status: string }[]
-}
-
 export class ApiCluster implements Cluster {
   readonly #deps: ClusterDeps
 
@@ -76,7 +67,7 @@ export class ApiCluster implements Cluster {
   }
 
   async id(): Promise<string> {
-    return (await this.#get<MirrorState>('/v1/operator/mirror')).ClusterID
+    return (await this.#get<MirrorStateJson>('/v1/operator/mirror')).ClusterID
   }
 
   members(): Promise<readonly Member[]> {
@@ -118,18 +109,15 @@ export class ApiCluster implements Cluster {
 
   async servicesOn(host: string): Promise<readonly RunningService[]> {
     const path = `/v1/catalog/node-services/${pathSegment(host)}`
-    const node = await this.#get<{ readonly Services: readonly HealthRow['Service'][] | null } | null>(
-      path,
-      this.#stale,
-    )
+    const node = await this.#get<NodeServicesJson | null>(path, this.#stale)
     return (node?.Services ?? []).map(({ Service, Tags }) => ({ name: Service, tags: Tags ?? [] }))
   }
 
   async liveServices(services: ReadonlySet<string>): Promise<LiveServices> {
-    const settings = services.size === 0 ? [] : await this.#get<SettingRows>(settingsPath)
+    const settings = services.size === 0 ? [] : await this.#get<readonly SettingJson[]>(settingsPath)
     const { onlyPassing, serveCritical } = dnsSettingsOf(settings)
     const rows = await mapConcurrently([...services], parallelReads, service =>
-      this.#get<readonly HealthRow[]>(`/v1/health/service/${pathSegment(service)}`, this.#stale),
+      this.#get<readonly InstanceJson[]>(`/v1/health/service/${pathSegment(service)}`, this.#stale),
     )
     return {
       instances: rows.flat().map(instanceOf),
@@ -225,7 +213,7 @@ function assertComplete({ Filtered, Agents }: FleetStatus): void {
   )
 }
 
-const instanceOf = ({ Node, Service, Checks }: HealthRow): LiveInstance => ({
+const instanceOf = ({ Node, Service, Checks }: InstanceJson): LiveInstance => ({
   node: { name: Node.Node, meta: Node.Meta },
   service: { id: Service.ID, name: Service.Service, tags: Service.Tags ?? [], meta: Service.Meta },
   checks: Checks.map(({ CheckID, Status }) => ({ id: CheckID, status: Status })),

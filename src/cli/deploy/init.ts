@@ -4,17 +4,13 @@ import path from 'node:path'
 import { newFleetFile } from '../../deploy/index.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { fleetFileName } from '../../model/fleet-file.js'
 import { clientFlags } from '../api/client-settings.js'
 import { readMirrorState } from '../mirror/state.js'
 import type { Invocation } from './invocation.js'
 
 const ownFlags = ['init', 'dir', 'user', 'sudo', 'target', ...clientFlags.map(({ name }) => name)]
-
-interface Self {
-  readonly Config: { readonly NodeName: string }
-  readonly DebugConfig?: { readonly ACLsEnabled?: boolean }
-}
 
 /** Changes no existing file, so it can be repeated to print the commands again. */
 export async function init({ request, flags, client, io }: Invocation): Promise<number> {
@@ -43,7 +39,9 @@ export async function init({ request, flags, client, io }: Invocation): Promise<
     io.out('Created common/, whose files every host gets.\n')
   }
   io.out('Commit your files, and then run "muster deploy".\n')
-  const self = await client.get<Self>('/v1/agent/self').catch(orWarn("replace NODE below with the agent's node name"))
+  const self = await client
+    .get<AgentSelfJson>('/v1/agent/self')
+    .catch(orWarn("replace NODE below with the agent's node name"))
   io.out(
     self?.DebugConfig?.ACLsEnabled === false
       ? 'The cluster has no ACLs, so deployments need no token.\n'

@@ -3,6 +3,7 @@ import { errorCode } from '../../lib/errors.js'
 import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.js'
 import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { platform } from '../../lib/platform/index.js'
+import type { NodeJson } from '../../model/api/catalog.js'
 import { agentListeners } from '../api/agent-listeners.js'
 import type { ApiClient } from '../api/client.js'
 import { isLocalAgent } from '../api/is-local-agent.js'
@@ -75,7 +76,7 @@ async function examineHostNames(client: ApiClient, agent: string, domain: string
   // Neither an IPv4 nor an IPv6 address, nor a name that the agent resolves itself.
   const filter = `Address matches "^[^:]*[a-zA-Z][^:]*$" and Address not matches "[.]${domain}[.]?$"`
   const [node] = await client
-    .get<readonly { Node: string; Address: string }[]>('/v1/catalog/nodes', { filter }, AbortSignal.timeout(timeout))
+    .get<readonly NodeJson[]>('/v1/catalog/nodes', { filter }, AbortSignal.timeout(timeout))
     .catch(() => [])
   if (node === undefined) return undefined
   const name = `${node.Node}.node.${domain}`

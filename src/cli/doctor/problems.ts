@@ -1,21 +1,13 @@
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
 import { localCredentialRoute } from '../../model/acl/local-credential.js'
+import type { AgentProblemJson } from '../../model/api/agent.js'
 import type { AgentResponse, ApiClient } from '../api/client.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
 import { topicOf } from './topics.js'
 import type { AgentContext, DoctorResult } from './types.js'
 import { examineAgentUnit } from './units.js'
-
-/** An entry of `/v1/agent/problems`. */
-interface ProblemRow {
-  readonly Code: string
-  readonly Severity: string
-  readonly Subject: string
-  readonly Cause: string
-  readonly Remedy: string
-}
 
 /** An agent without a working cluster cannot resolve the tokens of the catalog. */
 const unresolvedToken = (body: string): DoctorResult => ({
@@ -52,8 +44,8 @@ async function requestProblems(client: ApiClient): Promise<AgentResponse> {
 }
 
 /** The servers deny every entry of an agent that is not enrolled, and the fixes for single entries do not work. */
-function summarizeDenials(problems: readonly ProblemRow[]): readonly ProblemRow[] {
-  const isDenial = ({ Code }: ProblemRow): boolean => Code === 'sync-denied' || Code === 'sync-node-denied'
+function summarizeDenials(problems: readonly AgentProblemJson[]): readonly AgentProblemJson[] {
+  const isDenial = ({ Code }: AgentProblemJson): boolean => Code === 'sync-denied' || Code === 'sync-node-denied'
   const first = problems.find(isDenial)
   if (first === undefined || !problems.some(({ Code }) => Code === 'not-enrolled')) return problems
   const summary = {
@@ -82,7 +74,7 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   }
   return [
     ...sources.filter(({ state }) => state === 'good'),
-    ...summarizeDenials(problems as readonly ProblemRow[]).map(
+    ...summarizeDenials(problems as readonly AgentProblemJson[]).map(
       ({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
         const message = printable(
           Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,

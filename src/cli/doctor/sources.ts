@@ -1,17 +1,8 @@
 import { tryParseJson } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
+import type { SourceJson } from '../../model/api/agent.js'
 import type { AgentContext, DoctorResult } from './types.js'
-
-/** An entry of `/v1/agent/sources`. */
-interface SourceStatusRow {
-  readonly Name: string
-  readonly Endpoint: string
-  readonly Error?: string
-  readonly UnreachableSince?: string
-  readonly Services: number
-  readonly Diagnostics: readonly { readonly Origin: string; readonly Severity: string; readonly Text: string }[]
-}
 
 /** Reports whether the agent reaches its container engine, and the containers that it cannot register. */
 export async function examineSources({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
@@ -19,7 +10,7 @@ export async function examineSources({ client, isReachable }: AgentContext): Pro
   const { status, body } = await client.request('GET', '/v1/agent/sources')
   const sources = status === 200 ? tryParseJson(body) : undefined
   if (!Array.isArray(sources)) return []
-  return (sources as readonly SourceStatusRow[]).flatMap(source => [
+  return (sources as readonly SourceJson[]).flatMap(source => [
     engineResult(source),
     ...source.Diagnostics.map(({ Origin, Severity, Text }): DoctorResult => ({
       topic: source.Name,
@@ -35,7 +26,7 @@ function engineResult({
   Error: error,
   UnreachableSince = '',
   Services,
-}: SourceStatusRow): DoctorResult {
+}: SourceJson): DoctorResult {
   const services = count(Services, 'service')
   if (error === undefined) return { topic, state: 'good', message: `${services} from the engine at ${Endpoint}` }
   return {

@@ -1,4 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
+import type { EventJson } from '../../model/api/data.js'
 import { jobEvent, type JobLocation } from '../../model/consumers/exec-job.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite } from '../kv/keys.js'
@@ -59,7 +60,7 @@ export async function announceJob(
     JSON.stringify({ Prefix: prefix, Session: session }),
   )
   if (response.status !== 200) throw unexpected(response)
-  return (JSON.parse(response.body) as { ID: string }).ID
+  return (JSON.parse(response.body) as EventJson).ID
 }
 
 /** Reads the agents' reports for a job, returning each once. */

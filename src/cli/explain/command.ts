@@ -3,6 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
+import type { ChangeJson } from '../../model/api/changes.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -25,7 +26,6 @@ import { collectFacts, type Facts, type TagCheckRow } from './facts.js'
 import { recentChanges, withLastChanges } from './last-changes.js'
 import { lastResortReason } from './selection.js'
 import { localTime } from '../changes/local-time.js'
-import type { ChangeRow } from '../changes/report.js'
 
 export const command: CliCommand = {
   usage: 'explain [options] NAME',
@@ -78,7 +78,7 @@ function text(facts: Facts, explanation: DnsExplanation, now: number, terminal: 
   return [head, ...Instances.map(one => instanceText(one, explanation, now, terminal))].join('\n')
 }
 
-function changeText(change: ChangeRow | undefined, now: number): readonly string[] {
+function changeText(change: ChangeJson | undefined, now: number): readonly string[] {
   if (change === undefined) return []
   const { Time, Subject, Action, Message } = change
   return [`${localTime(Time, new Date(now))} ${Subject} ${Action}${Message === '' ? '' : `, ${Message}`}`]

@@ -1,29 +1,25 @@
 // What the servers know about the prepared query or the declared nodes behind a name.
+import type { ProblemJson } from '../../model/api/agent.js'
+import type { PreparedQueryJson } from '../../model/api/data.js'
+import type { DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient, ApiQuery } from '../api/client.js'
 import { tryReadOrigins } from '../api/origins.js'
 import { optional } from './optional.js'
-import type { DnsVerdict } from './verdict.js'
 
 /** An outage must not hold up the rest of the explanation. */
 const timeoutMs = 2000
-
-interface ProblemRow {
-  readonly Code: string
-  readonly Subject: string
-  readonly Cause: string
-  readonly Remedy: string
-}
 
 const queryName = (subject: string): string => subject.replace(/^_(.+)\._[^.]+$/, '$1')
 const queryPath = (subject: string): string => `/v1/query/${encodeURIComponent(queryName(subject))}`
 
 export async function readQuery(client: ApiClient, subject: string, query: ApiQuery = {}) {
-  type Body = { Query: { ID: string; Name: string; Service: { Service: string } } }
-  return (await optional<Body>(client, `${queryPath(subject)}/explain`, { stale: '', ...query }))?.Query
+  return (
+    await optional<{ Query: PreparedQueryJson }>(client, `${queryPath(subject)}/explain`, { stale: '', ...query })
+  )?.Query
 }
 
 /** DNS fails in the same way without a server as for a query whose token is gone. The API tells them apart. */
-export async function withQueryToken(client: ApiClient, verdict: DnsVerdict): Promise<DnsVerdict> {
+export async function withQueryToken(client: ApiClient, verdict: DnsVerdictJson): Promise<DnsVerdictJson> {
   if (verdict.Kind !== 'query' || verdict.Cause !== 'no-data') return verdict
   const response = await client
     .request('GET', `${queryPath(verdict.Subject)}/execute`, { stale: '' }, undefined, AbortSignal.timeout(timeoutMs))
@@ -35,7 +31,7 @@ export async function withQueryToken(client: ApiClient, verdict: DnsVerdict): Pr
 /** Where the query is declared, and the problems of the query and of the nodes that declare `service`. */
 export async function declarationNotes(
   client: ApiClient,
-  { Kind, Subject, Datacenter }: DnsVerdict,
+  { Kind, Subject, Datacenter }: DnsVerdictJson,
   service: string,
 ): Promise<readonly string[]> {
   const query = { stale: '', ...(Datacenter !== '' && { dc: Datacenter }) }
@@ -57,5 +53,5 @@ export async function declarationNotes(
 }
 
 /** Consul reports none. */
-const readProblems = (client: ApiClient, query: ApiQuery): Promise<readonly ProblemRow[]> =>
-  client.get<readonly ProblemRow[]>('/v1/declared/problems', query, AbortSignal.timeout(timeoutMs)).catch(() => [])
+const readProblems = (client: ApiClient, query: ApiQuery): Promise<readonly ProblemJson[]> =>
+  client.get<readonly ProblemJson[]>('/v1/declared/problems', query, AbortSignal.timeout(timeoutMs)).catch(() => [])

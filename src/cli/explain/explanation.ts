@@ -1,4 +1,7 @@
 // Explains the verdict of DNS with the facts about a service. Pure.
+import type { CheckJson } from '../../model/api/catalog.js'
+import type { ChangeJson } from '../../model/api/changes.js'
+import type { DnsVerdictJson, SelectedInstanceJson, AgentDnsJson } from '../../model/api/dns.js'
 import { defaultPriority } from '../../model/catalog/service-fields.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
@@ -6,22 +9,12 @@ import { sameName } from '../../lib/text/same-name.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
 import type { Paint } from '../output/style.js'
-import { checkText, isMaintenance, type CheckRow } from '../services/check-lines.js'
+import { checkText, isMaintenance } from '../services/check-lines.js'
 import { dnsAddress } from '../services/service-address.js'
-import {
-  instanceKey,
-  isPlainName,
-  type DnsFacts,
-  type Facts,
-  type InstanceFacts,
-  type ServiceRow,
-  type TagCheckRow,
-} from './facts.js'
+import { instanceKey, isPlainName, type Facts, type InstanceFacts, type ServiceRow, type TagCheckRow } from './facts.js'
 import type { AgentReport } from './agent-reports.js'
 import { longerNames } from './longer-names.js'
 import { drawnWeight, selectionNotes } from './selection.js'
-import type { DnsVerdict, SelectedInstance } from './verdict.js'
-import type { ChangeRow } from '../changes/report.js'
 
 export interface DnsName {
   readonly Name: string
@@ -57,13 +50,13 @@ export interface InstanceExplanation {
   readonly Weight?: number
   /** The reasons given for the maintenance of the service and its node. */
   readonly Maintenance: readonly string[]
-  readonly Checks: readonly (Pick<CheckRow, 'CheckID' | 'Name'> & TagCheckRow)[]
+  readonly Checks: readonly (Pick<CheckJson, 'CheckID' | 'Name'> & TagCheckRow)[]
   readonly TagsFromChecks: Readonly<Record<string, TagCheckRow>>
   readonly ACL: 'disabled' | 'allowed' | 'denied' | 'unknown'
   readonly Names: readonly DnsName[]
   /** Omitted if its node has no agent. */
   readonly Agent?: AgentReport
-  readonly LastChange?: ChangeRow
+  readonly LastChange?: ChangeJson
 }
 
 export interface DnsExplanation {
@@ -73,11 +66,11 @@ export interface DnsExplanation {
   readonly InDNS: boolean | null
   /** The accessor ID of the DNS token; omitted without ACLs. */
   readonly DNSToken?: string
-  readonly ServeCritical?: DnsVerdict['ServeCritical']
+  readonly ServeCritical?: DnsVerdictJson['ServeCritical']
   readonly Instances: readonly InstanceExplanation[]
   readonly Notes: readonly string[]
   /** The removal of an instance that is no longer listed. */
-  readonly LastChange?: ChangeRow
+  readonly LastChange?: ChangeJson
 }
 
 /** @param reports by node */
@@ -120,7 +113,7 @@ export function explain(facts: Facts, reports: ReadonlyMap<string, AgentReport>)
   }
 }
 
-function requestedPort({ Ports = [] }: ServiceRow, { Port, Tag }: DnsVerdict): { readonly RequestedPort?: number } {
+function requestedPort({ Ports = [] }: ServiceRow, { Port, Tag }: DnsVerdictJson): { readonly RequestedPort?: number } {
   const found = Ports.find(({ Name }) => sameName(Name, Port) || isPortLabel(Tag, Name))
   return found === undefined ? {} : { RequestedPort: found.Port }
 }
@@ -164,8 +157,6 @@ export const verdictCauses = {
   'query-token': 'DNS answers SERVFAIL, because the token of the prepared query does not exist or has expired',
   'no-data': 'DNS answers SERVFAIL, because the agent cannot get the data from a server',
   'recursors': 'the agent forwards this name to its recursors',
-  'older-agent':
-    'this agent is too old to report its verdict; upgrade it, or use a token with agent:read and a name in its domain',
 }
 
 const failoverCause = ', or a datacenter of the failover is down or rejects the token; "muster status" shows which'
@@ -263,7 +254,7 @@ function namesByInstance({
 }
 
 /** Returns nothing if the name does not select the instance. */
-function dnsName(Name: string, selected: SelectedInstance | undefined): readonly DnsName[] {
+function dnsName(Name: string, selected: SelectedInstanceJson | undefined): readonly DnsName[] {
   if (selected === undefined) return []
   const { Types, Nearer, ZeroWeight } = selected
   return [
@@ -278,7 +269,7 @@ function dnsName(Name: string, selected: SelectedInstance | undefined): readonly
 
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority
 
-const checkResult = ({ CheckID, Name, Status, Output, StatusSince }: CheckRow) => ({
+const checkResult = ({ CheckID, Name, Status, Output, StatusSince }: CheckJson) => ({
   CheckID,
   Name,
   Status,
@@ -286,7 +277,7 @@ const checkResult = ({ CheckID, Name, Status, Output, StatusSince }: CheckRow) =
   ...(StatusSince !== undefined && { StatusSince }),
 })
 
-const maintenanceText = (check: CheckRow): string =>
+const maintenanceText = (check: CheckJson): string =>
   `the ${check.ServiceID === '' ? 'node' : 'service'} is in maintenance: ${firstLine(checkText(check))}`
 
 function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: Facts): readonly string[] {
@@ -308,7 +299,7 @@ function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: F
   ]
 }
 
-function aclReasons({ service, node }: InstanceFacts, dns: DnsFacts | undefined): readonly string[] {
+function aclReasons({ service, node }: InstanceFacts, dns: AgentDnsJson | undefined): readonly string[] {
   if (dns?.Token === undefined) return []
   const { Valid, DeniedServices, DeniedNodes } = dns.Token
   if (!Valid) return [verdictCauses.token]
@@ -318,7 +309,7 @@ function aclReasons({ service, node }: InstanceFacts, dns: DnsFacts | undefined)
   ]
 }
 
-function aclDecision(instance: InstanceFacts, dns: DnsFacts | undefined): InstanceExplanation['ACL'] {
+function aclDecision(instance: InstanceFacts, dns: AgentDnsJson | undefined): InstanceExplanation['ACL'] {
   if (dns?.Token === undefined) return dns === undefined ? 'unknown' : 'disabled'
   return aclReasons(instance, dns).length === 0 ? 'allowed' : 'denied'
 }
@@ -335,7 +326,7 @@ function syncProblem({ service, declared, isInCatalog, denial }: InstanceFacts):
 
 function selectionReasons(
   { Service, Tags, Ports = [] }: ServiceRow,
-  { Kind, Subject, Tag, Port }: DnsVerdict,
+  { Kind, Subject, Tag, Port }: DnsVerdictJson,
 ): readonly string[] {
   if (Kind === 'query') return []
   if (!sameName(Service, Subject)) return ['its name is not a DNS label']

@@ -1,4 +1,7 @@
 // Fetches the DNS server's verdict on a name from the HTTP API, and the facts that explain it.
+import type { TagCheckJson, AnyAgentServiceJson, SyncDenialJson } from '../../model/api/agent.js'
+import type { ServiceJson, CheckJson, InstanceJson } from '../../model/api/catalog.js'
+import type { SelectedInstanceJson, DnsVerdictJson, AgentDnsJson } from '../../model/api/dns.js'
 import { serfHealthCheckId, silentAgentOutput } from '../../model/catalog/health.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage } from '../../lib/errors.js'
@@ -7,14 +10,13 @@ import { unsupportedCommand } from '../api/consul-agent.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
-import { countsTowardsHealth, type CheckRow } from '../services/check-lines.js'
-import { readNodeAddress, type ApiAddresses } from '../services/service-address.js'
-import { readDenials, type Denial } from '../services/sync-denials.js'
+import { countsTowardsHealth } from '../services/check-lines.js'
+import { readNodeAddress } from '../services/service-address.js'
+import { readDenials } from '../services/sync-denials.js'
 import { declarationNotes, readQuery, withQueryToken } from './declarations.js'
 import { longerNames } from './longer-names.js'
 import { concurrency, errorNotes, overrideNotes, remoteTimeoutMs, similarNameNotes } from './notes.js'
 import { optional } from './optional.js'
-import type { DnsVerdict, SelectedInstance } from './verdict.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
 /** Maximum number of instances on other nodes whose definitions are fetched from their agents. */
@@ -22,23 +24,14 @@ const maxRemoteLookups = 200
 /** Maximum number of tag and port names whose verdicts are fetched. */
 const maxLongerNames = 32
 
-export interface TagCheckRow {
-  readonly Status: string
-  readonly Output: string
-  readonly StatusSince?: string
-}
+export type TagCheckRow = Pick<TagCheckJson, 'Status' | 'Output' | 'StatusSince'>
 
 /** A service in the catalog or on its agent. Only the agent knows `Origin` and `TagsFromChecks`. */
-export interface ServiceRow extends ApiAddresses {
-  readonly ID: string
-  readonly Service: string
-  readonly Port: number
-  readonly Tags: readonly string[] | null
-  readonly Priority?: number
-  readonly Ports?: readonly { readonly Name: string; readonly Port: number }[]
-  readonly Origin?: string
-  readonly TagsFromChecks?: Readonly<Record<string, TagCheckRow>>
-}
+export type ServiceRow = Pick<
+  ServiceJson,
+  'ID' | 'Service' | 'Address' | 'TaggedAddresses' | 'Port' | 'Ports' | 'Tags' | 'Priority'
+>
+  & Pick<AnyAgentServiceJson, 'Origin' | 'TagsFromChecks'>
 
 export interface InstanceFacts {
   readonly node: string
@@ -50,66 +43,46 @@ export interface InstanceFacts {
   readonly declared: ServiceRow | string
   /** Whether its agent is another one, and has responded. */
   readonly isRemote?: boolean
-  readonly checks: readonly CheckRow[]
-  readonly denial: Denial | undefined
+  readonly checks: readonly CheckJson[]
+  readonly denial: SyncDenialJson | undefined
   /** Its entry in the verdict; undefined if DNS does not select it. */
-  readonly selected: SelectedInstance | undefined
-}
-
-/** `/v1/agent/dns` */
-export interface DnsFacts {
-  readonly Node: string
-  readonly Enabled: boolean
-  readonly Domain: string
-  readonly OnlyPassing: boolean
-  readonly Token?: {
-    readonly Valid: boolean
-    readonly AccessorID: string
-    readonly DeniedServices: readonly string[]
-    readonly DeniedNodes: readonly string[]
-  }
+  readonly selected: SelectedInstanceJson | undefined
 }
 
 export interface Facts {
-  readonly verdict: DnsVerdict
+  readonly verdict: DnsVerdictJson
   /** '' if the name refers to no service. */
   readonly service: string
   readonly instances: readonly InstanceFacts[]
   /** The instances that some of the service's tag and port names select, by name and {@link instanceKey}. */
-  readonly longerVerdicts: ReadonlyMap<string, ReadonlyMap<string, SelectedInstance>>
+  readonly longerVerdicts: ReadonlyMap<string, ReadonlyMap<string, SelectedInstanceJson>>
   /** False if the caller's token or an outage may hide instances. */
   readonly isComplete: boolean
   /** Undefined without agent:read. */
-  readonly dns: DnsFacts | undefined
+  readonly dns: AgentDnsJson | undefined
   /** What could not be found out, and possible reasons why there is no instance. */
   readonly notes: readonly string[]
 }
 
-interface HealthServiceRow {
-  readonly Node: { readonly Node: string; readonly ID: string; readonly Address: string }
-  readonly Service: ServiceRow
-  readonly Checks: readonly CheckRow[]
-}
-
-async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdict> {
+async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdictJson> {
   const response = await client.request('GET', '/v1/agent/dns/verdict', { name })
   if (response.status === 404) throw await unsupportedCommand(client, 'explain')
   if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as DnsVerdict
+  return JSON.parse(response.body) as DnsVerdictJson
 }
 
 export const instanceKey = (node: string, id: string): string => `${node}\0${id}`
 
-const byKey = (instances: readonly SelectedInstance[]) =>
+const byKey = (instances: readonly SelectedInstanceJson[]) =>
   new Map(instances.map(one => [instanceKey(one.Node, one.ID), one]))
 
-export const isPlainName = ({ Name, Domain }: DnsVerdict, service: string): boolean =>
+export const isPlainName = ({ Name, Domain }: DnsVerdictJson, service: string): boolean =>
   Name === `${service.toLowerCase()}.service.${Domain}`
 
 /** Each name has its own nearest group and its own share of healthy instances, so its answer may differ. */
 async function readLongerVerdicts(
   client: ApiClient,
-  { Domain, ServeCritical }: DnsVerdict,
+  { Domain, ServeCritical }: DnsVerdictJson,
   instances: readonly InstanceFacts[],
 ): Promise<Facts['longerVerdicts']> {
   const mayDiffer = instances.filter(
@@ -121,14 +94,14 @@ async function readLongerVerdicts(
 }
 
 /** Returns the service behind a name; '' if there is none, or the token may not read the prepared query. */
-async function serviceOf(client: ApiClient, { Kind, Subject, Instances }: DnsVerdict): Promise<string> {
+async function serviceOf(client: ApiClient, { Kind, Subject, Instances }: DnsVerdictJson): Promise<string> {
   if (Kind !== 'query') return Kind === 'service' ? Subject : ''
   if (Instances[0] !== undefined) return Instances[0].Service
   return (await readQuery(client, Subject))?.Service.Service ?? ''
 }
 
 interface HealthListing {
-  readonly rows: readonly HealthServiceRow[]
+  readonly rows: readonly InstanceJson[]
   readonly isPartial: boolean
   /** Why the catalog could not be read. */
   readonly error?: string
@@ -141,7 +114,7 @@ async function readHealth(client: ApiClient, service: string, dc: string): Promi
   const response = await client.request('GET', path, { stale: '', ...(dc !== '' && { dc }) })
   const { status, body } = response
   if (status !== 200) return { rows: [], isPartial: false, error: unexpected(response).message }
-  return { rows: JSON.parse(body) as readonly HealthServiceRow[], isPartial: whyHidden(response) !== undefined }
+  return { rows: JSON.parse(body) as readonly InstanceJson[], isPartial: whyHidden(response) !== undefined }
 }
 
 /** @throws MusterError if the agent is unreachable or rejects the token */
@@ -172,7 +145,7 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
     ...(verdict.Warnings ?? []).map(({ Cause, Remedy }) => `${Cause} (${Remedy})`),
     ...silentNotes(health),
     ...(listing.error === undefined ? [] : [`the catalog could not be read: ${listing.error}`]),
-    ...(dns === undefined && instances.length > 0 && verdict.Cause !== 'older-agent'
+    ...(dns === undefined && instances.length > 0
       ? ['showing the DNS settings and the DNS token requires agent:read']
       : []),
     ...(isPartial && verdict.Kind === 'service'
@@ -202,25 +175,25 @@ function fileNotes(
   ])
 }
 
-async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly HealthServiceRow[]) {
+async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly InstanceJson[]) {
   const { status, body } = await client.request('GET', '/v1/agent/dns', {
     services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
     nodes: [...new Set(health.map(({ Node }) => Node.Node))],
   })
-  return { status, dns: status === 200 ? (JSON.parse(body) as DnsFacts) : undefined }
+  return { status, dns: status === 200 ? (JSON.parse(body) as AgentDnsJson) : undefined }
 }
 
 /** Joins the instances in the catalog, in DNS and on this agent. */
 async function describeInstances(
   client: ApiClient,
-  { Datacenter, Instances }: DnsVerdict,
+  { Datacenter, Instances }: DnsVerdictJson,
   serviceNames: readonly string[],
-  health: readonly HealthServiceRow[],
+  health: readonly InstanceJson[],
 ): Promise<Pick<Facts, 'instances' | 'dns'>> {
   const isLocal = Datacenter === ''
   const [services = {}, checks = {}, denials, ownAddress] = await Promise.all([
     isLocal ? optional<Record<string, ServiceRow>>(client, '/v1/agent/services') : undefined,
-    optional<Record<string, CheckRow>>(client, '/v1/agent/checks'),
+    optional<Record<string, CheckJson>>(client, '/v1/agent/checks'),
     readDenials(client),
     readNodeAddress(client),
   ])
@@ -277,10 +250,10 @@ async function describeInstances(
  * `denial` apply if it is on this agent.
  */
 function factsFromDns(
-  selected: SelectedInstance,
+  selected: SelectedInstanceJson,
   local: ServiceRow | undefined,
-  checks: readonly CheckRow[],
-  denial: Denial | undefined,
+  checks: readonly CheckJson[],
+  denial: SyncDenialJson | undefined,
 ): InstanceFacts {
   const { Node: node, ID, Service, Address, Port } = selected
   return {
@@ -295,17 +268,17 @@ function factsFromDns(
   }
 }
 
-const isSilent = ({ Checks }: HealthServiceRow): boolean =>
+const isSilent = ({ Checks }: InstanceJson): boolean =>
   Checks.some(({ CheckID, Output }) => CheckID === serfHealthCheckId && Output === silentAgentOutput)
 
-const silentNotes = (health: readonly HealthServiceRow[]): readonly string[] =>
+const silentNotes = (health: readonly InstanceJson[]): readonly string[] =>
   [...new Set(health.filter(isSilent).map(({ Node }) => Node.Node))].map(
     node => `the agent of ${node} is not in contact with a server, so the results of its checks may be outdated`,
   )
 
-const hasAgent = ({ Checks }: HealthServiceRow): boolean => Checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
+const hasAgent = ({ Checks }: InstanceJson): boolean => Checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
 
-async function declaredOn(client: ApiClient, row: HealthServiceRow): Promise<ServiceRow | string> {
+async function declaredOn(client: ApiClient, row: InstanceJson): Promise<ServiceRow | string> {
   const { Node, Service } = row
   if (!hasAgent(row)) {
     const Origin = await declaredAt(client, Node)

@@ -1,8 +1,6 @@
-interface NamedService {
-  readonly Service: string
-  readonly Tags: readonly string[] | null
-  readonly Ports?: readonly { readonly Name: string }[]
-}
+import type { ServiceJson } from '../../model/api/catalog.js'
+
+type NamedService = Pick<ServiceJson, 'Service' | 'Tags' | 'Ports'>
 
 /** DNS compares bytes, and a dot would start another label. */
 const isLabel = (text: string): boolean => /^[ -~]{1,63}$/.test(text) && !text.includes('.')

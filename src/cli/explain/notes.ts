@@ -4,6 +4,8 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
+import type { SourceJson } from '../../model/api/agent.js'
+import type { DiagnosticJson, AgentConfigJson } from '../../model/api/config.js'
 import type { ApiClient } from '../api/client.js'
 import { overrideText, readOverrides } from '../services/overrides.js'
 import { optional } from './optional.js'
@@ -12,18 +14,8 @@ export const concurrency = 16
 export const remoteTimeoutMs = 5000
 const maxErrors = 10
 
-interface DiagnosticSummary {
-  readonly Severity: string
-  readonly Text: string
-  readonly File?: string
-  /** Of a container. */
-  readonly Origin?: string
-}
-
-interface SourceRow {
-  readonly Error?: string
-  readonly Diagnostics: readonly DiagnosticSummary[]
-}
+/** A diagnostic of a file, or with `Origin` of a container. */
+type DiagnosticSummary = Pick<DiagnosticJson, 'Text' | 'File'> & { readonly Severity: string; readonly Origin?: string }
 
 /** The overridden entries of a service on this agent, and on the agents of `otherNodes`. */
 export async function overrideNotes(
@@ -49,8 +41,8 @@ export async function errorNotes(
   { origins, isAbsent }: { readonly origins: readonly string[]; readonly isAbsent: boolean },
 ): Promise<readonly string[]> {
   const [config, sources = []] = await Promise.all([
-    optional<{ LastReload?: { Diagnostics: readonly DiagnosticSummary[] } }>(client, '/v1/agent/config'),
-    isAbsent ? optional<readonly SourceRow[]>(client, '/v1/agent/sources') : undefined,
+    optional<Partial<AgentConfigJson>>(client, '/v1/agent/config'),
+    isAbsent ? optional<readonly SourceJson[]>(client, '/v1/agent/sources') : undefined,
   ])
   const files = new Set(origins.map(origin => origin.replace(/:\d+$/, '')))
   const isRelated = ({ File: file = '' }: DiagnosticSummary): boolean =>

@@ -1,13 +1,13 @@
 // Describes how `dns_config.serve_critical` and `dns_config.weighted` have changed the answers for a name. Pure.
-import type { DnsVerdict, SelectedInstance } from './verdict.js'
+import type { DnsVerdictJson, SelectedInstanceJson } from '../../model/api/dns.js'
 
 /** Why the answers have unhealthy instances. */
-export const lastResortReason = (setting: DnsVerdict['ServeCritical']): string =>
+export const lastResortReason = (setting: DnsVerdictJson['ServeCritical']): string =>
   typeof setting === 'string'
     ? `fewer than ${setting} of the instances are healthy, and dns_config.serve_critical is set`
     : 'no instance is healthy, and dns_config.serve_critical is set'
 
-export function selectionNotes({ ServeCritical, Weighted }: DnsVerdict): readonly string[] {
+export function selectionNotes({ ServeCritical, Weighted }: DnsVerdictJson): readonly string[] {
   const notes: string[] = []
   if (typeof ServeCritical === 'string')
     notes.push(
@@ -19,8 +19,8 @@ export function selectionNotes({ ServeCritical, Weighted }: DnsVerdict): readonl
 
 /** Returns the weight with which an instance is drawn, if it takes part in a weighted answer. */
 export function drawnWeight(
-  { Weighted }: DnsVerdict,
-  selected: SelectedInstance | undefined,
+  { Weighted }: DnsVerdictJson,
+  selected: SelectedInstanceJson | undefined,
 ): { readonly Weight?: number } {
   const Weight = selected?.ZeroWeight ? 0 : selected?.Endpoint?.Weight
   return Weighted && Weight !== undefined ? { Weight } : {}

@@ -1,6 +1,7 @@
 import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
 import { MusterError } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
+import type { CreatedJoinTokenJson } from '../../model/api/acl.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
@@ -74,7 +75,7 @@ export const command: CliCommand = {
       Ephemeral: flagIsSet(flags, 'ephemeral'),
       Description: flagValue(flags, 'description'),
     }
-    const token = JSON.parse((await client.put('/v1/acl/join-token', {}, request)).body) as { Token: string }
+    const token = JSON.parse((await client.put('/v1/acl/join-token', {}, request)).body) as CreatedJoinTokenJson
     if (json) printJson(io, token)
     else io.out(`${token.Token}\n`)
     return 0

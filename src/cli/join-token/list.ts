@@ -1,23 +1,9 @@
+import type { JoinTokenJson } from '../../model/api/acl.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
-
-export interface ApiJoinToken {
-  readonly ID: string
-  readonly Description: string
-  readonly Status: string
-  readonly Server: boolean
-  readonly Node: string
-  readonly NodePrefix: string
-  readonly Services: readonly string[]
-  readonly Ephemeral: boolean
-  readonly Uses: number
-  readonly Used: number
-  readonly ExpirationTime?: string
-  readonly Origin?: string
-}
 
 export const command: CliCommand = {
   usage: 'join-token list [options]',
@@ -28,7 +14,7 @@ export const command: CliCommand = {
   rejectsArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
-    const tokens = await (await ApiClient.connect(flags, io)).get<readonly ApiJoinToken[]>('/v1/acl/join-tokens')
+    const tokens = await (await ApiClient.connect(flags, io)).get<readonly JoinTokenJson[]>('/v1/acl/join-tokens')
     if (json) printJson(io, tokens)
     else if (tokens.length === 0) io.err('There are no join tokens.\n')
     else
@@ -41,7 +27,7 @@ export const command: CliCommand = {
   },
 }
 
-const row = (token: ApiJoinToken): readonly string[] => [
+const row = (token: JoinTokenJson): readonly string[] => [
   token.ID,
   token.Server ? 'server' : token.Ephemeral ? 'ephemeral' : 'client',
   token.Status,

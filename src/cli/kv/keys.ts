@@ -1,4 +1,5 @@
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
+import type { KvEntryJson } from '../../model/api/data.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
@@ -11,16 +12,6 @@ export interface KvPair {
   readonly session: string
   readonly createIndex: number
   readonly modifyIndex: number
-}
-
-interface KvPairJson {
-  readonly Key: string
-  readonly Value: string | null
-  readonly Flags: unknown
-  readonly LockIndex: number
-  readonly Session?: string
-  readonly CreateIndex: number
-  readonly ModifyIndex: number
 }
 
 /** Strips a leading slash, which users often type although keys never start with one. */
@@ -70,7 +61,7 @@ export async function kvQuery(
     index,
     isFiltered,
     hidden,
-    pairs: (parseExactly(body) as readonly KvPairJson[]).map(row => ({
+    pairs: (parseExactly(body) as readonly KvEntryJson[]).map(row => ({
       key: row.Key,
       value: Buffer.from(row.Value ?? '', 'base64'),
       flags: readUint64(row.Flags) ?? 0n,

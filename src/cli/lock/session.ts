@@ -1,4 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
+import type { InstanceJson } from '../../model/api/catalog.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
@@ -81,17 +83,9 @@ async function remoteNodeBinding(
 ): Promise<{ readonly Node?: string; readonly NodeChecks?: readonly string[] }> {
   const { datacenter } = client
   if (datacenter === '') return {}
-  const { Config } = await client.get<{ readonly Config: { readonly Datacenter: string } }>(
-    '/v1/agent/self',
-    {},
-    signal,
-  )
+  const { Config } = await client.get<AgentSelfJson>('/v1/agent/self', {}, signal)
   if (sameName(datacenter, Config.Datacenter)) return {}
-  const [server] = await client.get<readonly { readonly Node: { readonly Node: string } }[]>(
-    '/v1/health/service/consul',
-    { passing: '' },
-    signal,
-  )
+  const [server] = await client.get<readonly InstanceJson[]>('/v1/health/service/consul', { passing: '' }, signal)
   if (server === undefined) {
     throw new MusterError('CLI_NO_SERVER', `no server of datacenter "${datacenter}" is healthy`, {
       hint: `"muster members -wan" shows its servers`,

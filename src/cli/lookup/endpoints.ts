@@ -3,19 +3,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
+import type { EndpointJson, DnsVerdictJson } from '../../model/api/dns.js'
 import { unexpected, type AgentResponse, type ApiClient, type ApiQuery } from '../api/client.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
 import { lastResortReason } from '../explain/selection.js'
-import type { DnsVerdict, EndpointRow } from '../explain/verdict.js'
 
 const pollMs = 250
 const requestTimeoutMs = 15_000
 
 interface FoundEndpoints {
   /** Never empty. */
-  readonly endpoints: readonly EndpointRow[]
+  readonly endpoints: readonly EndpointJson[]
   /** Why the endpoints may be incomplete, outdated or unhealthy. */
   readonly notes: readonly string[]
 }
@@ -57,7 +57,7 @@ async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndp
   const response = await get(client, '/v1/agent/dns/verdict', { name })
   if (response.status === 404) throw await unsupportedCommand(client, 'lookup')
   if (response.status !== 200) throw unexpected(response)
-  const verdict = JSON.parse(response.body) as DnsVerdict
+  const verdict = JSON.parse(response.body) as DnsVerdictJson
   if (verdict.Instances.some(instance => !('Endpoint' in instance))) throw await unsupportedCommand(client, 'lookup')
   const endpoints = verdict.Instances.flatMap(({ Endpoint }) => Endpoint ?? [])
   const hidden = whyHidden(response)
@@ -65,7 +65,7 @@ async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndp
   return { endpoints, notes: notesOf(verdict, hidden) }
 }
 
-async function whyNoDatacenter(client: ApiClient, { Datacenter }: DnsVerdict): Promise<string | undefined> {
+async function whyNoDatacenter(client: ApiClient, { Datacenter }: DnsVerdictJson): Promise<string | undefined> {
   if (Datacenter === '') return undefined
   const response = await get(client, '/v1/catalog/datacenters')
   if (response.status !== 200) return undefined
@@ -75,7 +75,7 @@ async function whyNoDatacenter(client: ApiClient, { Datacenter }: DnsVerdict): P
 }
 
 function absenceError(
-  { Name, Kind, Cause }: DnsVerdict,
+  { Name, Kind, Cause }: DnsVerdictJson,
   hidden: string | undefined,
   noDatacenter: string | undefined,
 ): MusterError {
@@ -100,7 +100,10 @@ function absenceError(
   )
 }
 
-function notesOf({ AgeSeconds, Instances, ServeCritical }: DnsVerdict, hidden: string | undefined): readonly string[] {
+function notesOf(
+  { AgeSeconds, Instances, ServeCritical }: DnsVerdictJson,
+  hidden: string | undefined,
+): readonly string[] {
   const notes = hidden === undefined ? [] : [hidden]
   if (AgeSeconds < 0) notes.push('no server has confirmed these instances since the agent started')
   if (AgeSeconds >= minNotedAgeSeconds) notes.push(`no server has confirmed these instances for ${AgeSeconds}s`)

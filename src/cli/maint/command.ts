@@ -1,6 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { shellWord } from '../../lib/text/shell-word.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -16,11 +17,6 @@ import { setMaintenance, type Target } from './target.js'
 import { undrain } from './undrain.js'
 
 const maxWarnings = 10
-
-interface AgentSelf {
-  readonly Config?: { readonly NodeName?: string }
-  readonly DebugConfig?: { readonly DNSOnlyPassing?: boolean }
-}
 
 export const command: CliCommand = {
   usage: 'maint [options]',
@@ -112,9 +108,11 @@ type Options = ReturnType<typeof readOptions>
 
 /** As in Consul's CLI, this fails if the token cannot read the agent. */
 async function readTarget(client: ApiClient, { serviceId, minimum }: Options): Promise<Target> {
-  const { Config, DebugConfig } = await client.get<AgentSelf>('/v1/agent/self').catch(async (error: unknown) => {
-    throw minimum === undefined ? error : await withDrainRules(error, { node: 'NODE', serviceId }, [])
-  })
+  const { Config, DebugConfig } = await client
+    .get<Partial<AgentSelfJson>>('/v1/agent/self')
+    .catch(async (error: unknown) => {
+      throw minimum === undefined ? error : await withDrainRules(error, { node: 'NODE', serviceId }, [])
+    })
   return { client, serviceId, node: Config?.NodeName ?? '', onlyPassing: DebugConfig?.DNSOnlyPassing === true }
 }
 

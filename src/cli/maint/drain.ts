@@ -4,9 +4,11 @@ import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
+import type { CheckJson } from '../../model/api/catalog.js'
+import type { SettingJson } from '../../model/api/config.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import { unexpected } from '../api/client.js'
-import { dnsSettingsOf, settingsPath, type DnsSettings, type SettingRows } from '../api/dns-settings.js'
+import { dnsSettingsOf, settingsPath, type DnsSettings } from '../api/dns-settings.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { isTransient } from '../api/is-transient.js'
 import { responseDeadline } from '../lock/types.js'
@@ -128,7 +130,7 @@ async function readDnsSettings({ client }: Target): Promise<DnsSettings> {
   const response = await client.request('GET', settingsPath, {}, undefined, responseDeadline())
   if (response.status === 404) return dnsSettingsOf([])
   if (response.status !== 200) throw unexpected(response)
-  return dnsSettingsOf(JSON.parse(response.body) as SettingRows)
+  return dnsSettingsOf(JSON.parse(response.body) as readonly SettingJson[])
 }
 
 /** A consistent read fails without a quorum. */
@@ -148,7 +150,7 @@ export async function untilInCatalog(target: Target, ms: number): Promise<void> 
   for (let delay = pollMs.catalog; ; delay = Math.min(2 * delay, pollMs.minimum)) {
     let obstacle = 'the catalog does not have the maintenance mode; "muster doctor" shows why the sync fails'
     try {
-      const { list, isPartial } = await readCurrent<{ readonly CheckID: string }>(target, path)
+      const { list, isPartial } = await readCurrent<CheckJson>(target, path)
       if (list.some(({ CheckID }) => CheckID === markerId(target))) return
       if (isPartial && list.length === 0) throw hiddenInstances('the checks of this node')
     } catch (error) {

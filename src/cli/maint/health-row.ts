@@ -1,11 +1,12 @@
+import type { NodeJson, ServiceJson, CheckJson } from '../../model/api/catalog.js'
 import { isGood } from '../../model/queries/select.js'
 import type { ApiAddresses } from '../services/service-address.js'
 
-/** An entry of `/v1/health/service`. */
+/** What a drain reads of an instance. */
 export interface HealthRow {
-  readonly Node: ApiAddresses & { readonly Node: string }
-  readonly Service: ApiAddresses & { readonly ID: string; readonly Priority?: number }
-  readonly Checks: readonly { readonly CheckID: string; readonly Status: string }[]
+  readonly Node: Pick<NodeJson, 'Node'> & ApiAddresses
+  readonly Service: Pick<ServiceJson, 'ID' | 'Priority'> & ApiAddresses
+  readonly Checks: readonly Pick<CheckJson, 'CheckID' | 'Status'>[]
 }
 
 export const isHealthy = ({ Checks }: Pick<HealthRow, 'Checks'>, onlyPassing: boolean): boolean =>

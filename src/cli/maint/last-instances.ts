@@ -1,9 +1,10 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
+import type { CheckJson } from '../../model/api/catalog.js'
+import type { DnsVerdictJson } from '../../model/api/dns.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import { getList, whyHidden } from '../api/hidden-results.js'
-import type { DnsVerdict } from '../explain/verdict.js'
 import { isHealthy, type HealthRow } from './health-row.js'
 import { isDrained } from './minimum.js'
 import { localInstances, type Target } from './target.js'
@@ -11,12 +12,6 @@ import { localInstances, type Target } from './target.js'
 /** Maintenance mode works without servers, so the command does not wait long for them. */
 const timeoutMs = 2000
 const parallelReads = 8
-
-interface CheckRow {
-  readonly CheckID: string
-  readonly ServiceID: string
-  readonly Status: string
-}
 
 /** Returns the services that have no healthy instance besides the drained ones. It omits those it cannot read. */
 export async function emptiedServices(target: Target): Promise<readonly string[]> {
@@ -34,7 +29,7 @@ export async function emptiedServices(target: Target): Promise<readonly string[]
 /** The services of the drained instances that are healthy apart from their maintenance mode. */
 async function healthyServices(target: Target): Promise<readonly string[]> {
   const { instances } = await localInstances(target)
-  const { body } = await getList<Record<string, CheckRow>>(target.client, '/v1/agent/checks')
+  const { body } = await getList<Record<string, CheckJson>>(target.client, '/v1/agent/checks')
   const failing = Object.values(body).filter(
     check => !isMaintenanceCheck(check.CheckID) && !isHealthy({ Checks: [check] }, target.onlyPassing),
   )
@@ -56,7 +51,7 @@ async function hasOthers(target: Target, name: string, signal: AbortSignal): Pro
   if (rows !== undefined)
     return rows.some(row => isHealthy(row, onlyPassing) && !isDrained(target, row.Node.Node, row.Service.ID))
   // Without a token, root may still read what DNS answers.
-  const verdict = await get<DnsVerdict>('/v1/agent/dns/verdict', { name })
+  const verdict = await get<DnsVerdictJson>('/v1/agent/dns/verdict', { name })
   if (verdict?.Cause !== '') return undefined
   return verdict.Instances.some(({ Node, ID, LastResort }) => LastResort !== true && !isDrained(target, Node, ID))
 }

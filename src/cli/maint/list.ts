@@ -1,19 +1,13 @@
 import { printable } from '../../lib/text/printable.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import type { ApiClient } from '../api/client.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
 import { printJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 
-interface MaintenanceCheckRow {
-  readonly CheckID: string
-  readonly Node: string
-  readonly ServiceID: string
-  readonly Notes: string
-}
-
 export async function listMaintenance(client: ApiClient, isJson: boolean, io: Io): Promise<void> {
-  const { body, hidden } = await getList<Record<string, MaintenanceCheckRow>>(client, '/v1/agent/checks')
+  const { body, hidden } = await getList<Record<string, CheckJson>>(client, '/v1/agent/checks')
   const entries = inMaintenance(Object.values(body))
   if (entries.length === 0) reportEmpty(io, hidden)
   if (isJson) printJson(io, entries)
@@ -27,7 +21,7 @@ interface MaintenanceEntry {
   readonly Reason: string
 }
 
-const inMaintenance = (checks: readonly MaintenanceCheckRow[]): readonly MaintenanceEntry[] =>
+const inMaintenance = (checks: readonly CheckJson[]): readonly MaintenanceEntry[] =>
   checks
     .filter(({ CheckID: id }) => isMaintenanceCheck(id))
     .map(({ Node, ServiceID, Notes: Reason }) => ({ Node, ServiceID, Reason }))

@@ -1,5 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
+import type { AnyAgentServiceJson } from '../../model/api/agent.js'
 import type { ApiClient } from '../api/client.js'
 import { getList } from '../api/hidden-results.js'
 
@@ -19,14 +20,9 @@ export async function setMaintenance({ client, serviceId }: Target, enable: bool
   await client.put(path, { enable: String(enable), reason })
 }
 
-export interface LocalInstance {
-  readonly ID: string
-  readonly Service: string
-}
-
 /** Returns the target's instances, and whether ACLs may hide some of them. */
 export async function localInstances({ client, serviceId }: Target) {
-  const { body, hidden } = await getList<Record<string, LocalInstance>>(client, '/v1/agent/services')
+  const { body, hidden } = await getList<Record<string, AnyAgentServiceJson>>(client, '/v1/agent/services')
   const instances = Object.values(body).filter(({ ID }) => (serviceId ?? ID) === ID)
   if (serviceId === undefined) return { instances, isPartial: hidden !== undefined }
   const named = Object.values(body).find(({ Service }) => Service === serviceId)

@@ -1,18 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
+import type { UsageJson } from '../../model/api/operator.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
-
-interface UsageCounts {
-  readonly Nodes: number
-  readonly Services: number
-  readonly ServiceInstances: number
-  readonly BillableServiceInstances: number
-  readonly ConnectServiceInstances: Readonly<Record<string, number>>
-}
 
 export const command: CliCommand = {
   usage: 'operator usage instances [options]',
@@ -34,7 +27,7 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const columns = Object.entries(columnsOf(flags))
     const client = await ApiClient.connect(flags, io)
-    const { Usage: usage } = await client.get<{ readonly Usage: Readonly<Record<string, UsageCounts>> }>(
+    const { Usage: usage } = await client.get<{ readonly Usage: Readonly<Record<string, UsageJson>> }>(
       '/v1/operator/usage',
       {
         global: flagIsSet(flags, 'all-datacenters') ? 'true' : undefined,
@@ -50,7 +43,7 @@ export const command: CliCommand = {
   },
 }
 
-function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: UsageCounts) => number>> {
+function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: UsageJson) => number>> {
   const billable = flagIsSet(flags, 'billable')
   const connect = flagIsSet(flags, 'connect')
   if (billable && connect) throw new MusterError('USAGE', 'Cannot specify both -billable and -connect flags')

@@ -1,9 +1,9 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { count } from '../../lib/text/count.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import type { ApiClient, ApiQuery } from '../api/client.js'
 import type { Io } from '../output/io.js'
-import type { CheckRow } from './check-lines.js'
 
 const maxAgents = 50
 const concurrency = 16
@@ -18,11 +18,11 @@ export async function readFailingAdvisoryChecks(
   client: ApiClient,
   filter: string | undefined,
   io: Io,
-): Promise<readonly CheckRow[]> {
+): Promise<readonly CheckJson[]> {
   const { Problems = [] } = (await tryGet<FleetStatus>(client, '/v1/status/fleet', {})) ?? {}
   const nodes = [...new Set(Problems.flatMap(({ Code, Nodes }) => (Code === 'advisory-failing' ? Nodes : [])))]
   const lists = await mapConcurrently(nodes.slice(0, maxAgents), concurrency, node =>
-    tryGet<readonly CheckRow[]>(client, '/v1/agent/advisory-checks', { node, filter }),
+    tryGet<readonly CheckJson[]>(client, '/v1/agent/advisory-checks', { node, filter }),
   )
   const unread = nodes.filter((_, index) => lists[index] === undefined)
   if (unread.length > 0)

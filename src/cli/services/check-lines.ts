@@ -1,30 +1,14 @@
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 
-/** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
-export interface CheckRow {
-  readonly Node: string
-  readonly CheckID: string
-  readonly Name: string
-  readonly Status: string
-  readonly Notes: string
-  readonly Output: string
-  readonly ServiceID: string
-  readonly ServiceName: string
-  /** Time of the last status change. Omitted if unknown. */
-  readonly StatusSince?: string
-  /** Only an agent has such a check, and it does not count towards health. */
-  readonly Advisory?: true
-  /** A file has added the check, which counts from its first result. Only its agent has it until then. */
-  readonly Withheld?: true
-}
+export const countsTowardsHealth = ({ Advisory, Withheld }: CheckJson): boolean =>
+  Advisory !== true && Withheld !== true
 
-export const countsTowardsHealth = ({ Advisory, Withheld }: CheckRow): boolean => Advisory !== true && Withheld !== true
-
-export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)
+export const isMaintenance = ({ CheckID }: Pick<CheckJson, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)
 
 /** Returns the reason for a maintenance marker, or the masked output for any other check. */
-export function checkText(check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output' | 'Withheld'>): string {
+export function checkText(check: Pick<CheckJson, 'CheckID' | 'Notes' | 'Output' | 'Withheld'>): string {
   if (check.Withheld === true) return 'has not run yet, and counts from its first result'
   return isMaintenance(check) ? check.Notes : withoutRequestSecrets(check.Output)
 }

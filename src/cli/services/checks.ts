@@ -1,9 +1,10 @@
 import { firstLine } from '../../lib/text/first-line.js'
 import { MusterError } from '../../lib/errors.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { readFailingAdvisoryChecks } from './advisory-checks.js'
-import { age, checkText, countsTowardsHealth, type CheckRow } from './check-lines.js'
+import { age, checkText, countsTowardsHealth } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
@@ -46,14 +47,14 @@ export const command: CliCommand = {
       })
     const client = await ApiClient.connect(flags, io)
     const filter = flagValue(flags, 'filter')
-    const print = (found: readonly CheckRow[]): void => {
+    const print = (found: readonly CheckJson[]): void => {
       const checks = found.toSorted(worstFirst)
       const now = Date.now()
       if (json) printJson(io, checks)
       else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now, io.width)).join('\n'))
       else if (checks.length > 0) io.out(table(standard(checks, now), statusLayout(io, statusColumn)))
     }
-    const { body: listed, hidden } = await getList<readonly CheckRow[]>(client, `/v1/health/state/${state}`, {
+    const { body: listed, hidden } = await getList<readonly CheckJson[]>(client, `/v1/health/state/${state}`, {
       filter,
     }).catch(async (error: unknown) => {
       const own = isServerError(error) && !client.hasToken ? await ownChecks(client, state, filter) : []
@@ -86,20 +87,20 @@ const isServerError = (error: unknown): boolean =>
   error instanceof MusterError && error.code === 'CLI_ANSWER' && (error.status ?? 0) >= 500
 
 /** The checks of this agent. The local credential shows them even without servers. */
-async function ownChecks(client: ApiClient, state: string, filter: string | undefined): Promise<readonly CheckRow[]> {
+async function ownChecks(client: ApiClient, state: string, filter: string | undefined): Promise<readonly CheckJson[]> {
   const { status, body } = await client.request('GET', '/v1/agent/checks', { filter })
-  const checks = status === 200 ? Object.values(JSON.parse(body) as Record<string, CheckRow>) : []
+  const checks = status === 200 ? Object.values(JSON.parse(body) as Record<string, CheckJson>) : []
   return checks.filter(hasState(state))
 }
 
 const hasState =
   (state: string) =>
-  ({ Status }: CheckRow): boolean =>
+  ({ Status }: CheckJson): boolean =>
     state === 'any' || Status === state
 
-const advisoryNote = ({ Advisory }: CheckRow): string => (Advisory === true ? ' (advisory)' : '')
+const advisoryNote = ({ Advisory }: CheckJson): string => (Advisory === true ? ' (advisory)' : '')
 
-const standard = (checks: readonly CheckRow[], now: number): string[][] => [
+const standard = (checks: readonly CheckJson[], now: number): string[][] => [
   ['Node', 'Service', 'Check', 'Status', 'Since', 'Output'],
   ...checks.map(check => [
     check.Node,
@@ -111,12 +112,12 @@ const standard = (checks: readonly CheckRow[], now: number): string[][] => [
   ]),
 ]
 
-const rank = ({ Status }: CheckRow): number => severity.indexOf(Status)
-const sortKey = ({ Node, ServiceID, CheckID }: CheckRow): string => [Node, ServiceID, CheckID].join('\u0000')
+const rank = ({ Status }: CheckJson): number => severity.indexOf(Status)
+const sortKey = ({ Node, ServiceID, CheckID }: CheckJson): string => [Node, ServiceID, CheckID].join('\u0000')
 
-const worstFirst = (a: CheckRow, b: CheckRow): number => rank(a) - rank(b) || (sortKey(a) < sortKey(b) ? -1 : 1)
+const worstFirst = (a: CheckJson, b: CheckJson): number => rank(a) - rank(b) || (sortKey(a) < sortKey(b) ? -1 : 1)
 
-function detailed(check: CheckRow, now: number, width: number | undefined): string {
+function detailed(check: CheckJson, now: number, width: number | undefined): string {
   const lines = checkText(check).trimEnd().split('\n')
   const since = check.StatusSince === undefined ? '-' : `${check.StatusSince} (${age(check.StatusSince, now)} ago)`
   return table(

@@ -2,6 +2,7 @@ import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, selectsOne } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
+import type { NodeJson, NodeServicesJson, CheckJson } from '../../model/api/catalog.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { getList } from '../api/hidden-results.js'
@@ -23,17 +24,6 @@ interface OwnerSearch {
   readonly hidden: string | undefined
 }
 
-interface Node {
-  readonly Node: string
-}
-interface Services {
-  readonly Services: readonly { readonly ID: string; readonly Service: string }[] | null
-}
-interface NodeCheckRow {
-  readonly CheckID: string
-  readonly Status: string
-}
-
 /** Number of nodes queried concurrently. */
 const concurrency = 16
 
@@ -42,13 +32,13 @@ const concurrency = 16
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch> {
-  const listing = await getList<Node[]>(client, '/v1/catalog/nodes')
+  const listing = await getList<NodeJson[]>(client, '/v1/catalog/nodes')
   const nodes = listing.body.map(({ Node }) => Node)
   const owners: ServiceOwner[] = []
   let { hidden } = listing
   const work = async (): Promise<void> => {
     for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) {
-      const found = await getList<Services | null>(client, `/v1/catalog/node-services/${pathSegment(node)}`, {
+      const found = await getList<NodeServicesJson | null>(client, `/v1/catalog/node-services/${pathSegment(node)}`, {
         filter: `ID == ${JSON.stringify(id)}`,
       })
       hidden ??= found.hidden
@@ -61,7 +51,7 @@ async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch
 }
 
 async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['agent']> {
-  const checks = await client.get<NodeCheckRow[]>(`/v1/health/node/${pathSegment(node)}`)
+  const checks = await client.get<CheckJson[]>(`/v1/health/node/${pathSegment(node)}`)
   const liveness = checks.find(({ CheckID }) => CheckID === 'serfHealth')
   return liveness === undefined ? 'none' : liveness.Status === 'critical' ? 'failed' : 'live'
 }

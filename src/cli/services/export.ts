@@ -1,17 +1,10 @@
 import { MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
+import type { ExportJson } from '../../model/api/agent.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import type { CliCommand } from '../command.js'
-
-/** `/v1/agent/export` */
-interface ExportResponse {
-  readonly Text: string
-  readonly Variables: readonly string[]
-  readonly Skipped: readonly string[]
-  readonly Warnings: readonly string[]
-}
 
 export const command: CliCommand = {
   usage: 'services export [options]',
@@ -33,7 +26,7 @@ export const command: CliCommand = {
     const response = await client.request('GET', '/v1/agent/export')
     if (response.status === 404) throw await unsupportedCommand(client, 'services export')
     if (response.status !== 200) throw unexpected(response)
-    const { Text, Variables, Skipped, Warnings } = JSON.parse(response.body) as ExportResponse
+    const { Text, Variables, Skipped, Warnings } = JSON.parse(response.body) as ExportJson
     io.out(Text)
     for (const warning of [...Skipped, ...Warnings]) io.err(`Warning: ${printable(warning)}\n`)
     if (Text === '')

@@ -1,24 +1,18 @@
 import { grouped } from '../../lib/data/grouped.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
-import { checkText, countsTowardsHealth, isMaintenance, type CheckRow } from './check-lines.js'
+import type { AnyAgentServiceJson, SyncDenialJson } from '../../model/api/agent.js'
+import type { CheckJson } from '../../model/api/catalog.js'
+import { checkText, countsTowardsHealth, isMaintenance } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { overrideWarnings, readOverrides } from './overrides.js'
-import { addressText, dnsAddress, readNodeAddress, type ApiAddresses } from './service-address.js'
-import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
+import { addressText, dnsAddress, readNodeAddress } from './service-address.js'
+import { denialWarnings, readDenials } from './sync-denials.js'
 import { statusLayout, table } from '../output/table.js'
-
-interface Service extends ApiAddresses {
-  readonly ID: string
-  readonly Service: string
-  readonly Port: number
-  readonly Tags: readonly string[]
-  /** Not set by Consul agents. */ readonly Origin?: string
-}
 
 const severity: readonly string[] = ['passing', 'warning', 'critical']
 const statusColumn = 3
@@ -45,8 +39,10 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
     const [{ body: services, hidden }, { body: checks }, denials, overrides, nodeAddress] = await Promise.all([
-      getList<Record<string, Service>>(client, '/v1/agent/services', { filter: flagValue(flags, 'filter') }),
-      getList<Record<string, CheckRow>>(client, '/v1/agent/checks'),
+      getList<Record<string, AnyAgentServiceJson>>(client, '/v1/agent/services', {
+        filter: flagValue(flags, 'filter'),
+      }),
+      getList<Record<string, CheckJson>>(client, '/v1/agent/checks'),
       readDenials(client),
       readOverrides(client),
       readNodeAddress(client),
@@ -88,7 +84,7 @@ export const command: CliCommand = {
   },
 }
 
-function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, CheckRow>>): readonly string[] {
+function serviceIdOf({ Kind, ID }: SyncDenialJson, checks: Readonly<Record<string, CheckJson>>): readonly string[] {
   if (Kind === 'node') return []
   return [Kind === 'service' ? ID : (checks[ID]?.ServiceID ?? '')]
 }
@@ -100,16 +96,16 @@ interface ServiceStatus {
   readonly Maintenance?: true
 }
 
-const deniedStatus = (denial: Denial | undefined): ServiceStatus | undefined =>
+const deniedStatus = (denial: SyncDenialJson | undefined): ServiceStatus | undefined =>
   denial && { Status: 'denied', Reason: `requires ${denial.Permission}; fix: ${denial.Fix}` }
 
 /**
  * Returns the worst status among the service's and the node's checks, with the reason if it is not passing. Maintenance
  * outranks critical checks because an operator requested it. A service without checks is passing.
  */
-export function serviceStatusOf(id: string, checks: readonly CheckRow[]): ServiceStatus {
+export function serviceStatusOf(id: string, checks: readonly CheckJson[]): ServiceStatus {
   const relevant = checks.filter(check => countsTowardsHealth(check) && [id, ''].includes(check.ServiceID))
-  const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
+  const rank = (check: CheckJson): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
   const [worst] = relevant.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
   if (worst === undefined || rank(worst) <= 0) return { Status: 'passing', Reason: '' }
   if (isMaintenance(worst))

@@ -1,16 +1,6 @@
+import type { OverrideJson } from '../../model/api/agent.js'
 import type { ApiClient, ApiQuery } from '../api/client.js'
 import { localTime } from '../changes/local-time.js'
-
-/** An entry of `/v1/agent/overrides`. */
-export interface OverrideRow {
-  readonly Kind: 'service' | 'check'
-  readonly ID: string
-  readonly ServiceID: string
-  readonly Service: string
-  readonly Origin: string
-  readonly Action: 'deregistered' | 'replaced'
-  readonly Since: string
-}
 
 const maxPrinted = 20
 
@@ -19,18 +9,18 @@ export const readOverrides = (
   client: ApiClient,
   query: ApiQuery = {},
   signal?: AbortSignal,
-): Promise<readonly OverrideRow[]> =>
-  client.get<readonly OverrideRow[]>('/v1/agent/overrides', query, signal).catch(() => [])
+): Promise<readonly OverrideJson[]> =>
+  client.get<readonly OverrideJson[]>('/v1/agent/overrides', query, signal).catch(() => [])
 
 /** @param node the node that has the entry, unless that is the agent's own */
-export function overrideText({ Kind, ID, Origin, Action, Since }: OverrideRow, node?: string): string {
+export function overrideText({ Kind, ID, Origin, Action, Since }: OverrideJson, node?: string): string {
   const where = node === undefined ? '' : ` on ${node}`
   const time = localTime(Since, new Date())
   return `${Kind} ${JSON.stringify(ID)} (${Origin})${where} is overridden: a client ${Action} it through the API at ${time}; "muster reload"${where} restores it`
 }
 
 /** Warnings for standard error; '' without overrides. */
-export function overrideWarnings(overrides: readonly OverrideRow[]): string {
+export function overrideWarnings(overrides: readonly OverrideJson[]): string {
   const lines = overrides.slice(0, maxPrinted).map(one => `Warning: ${overrideText(one)}\n`)
   if (overrides.length > maxPrinted)
     lines.push(`and ${overrides.length - maxPrinted} more, which /v1/agent/overrides lists\n`)

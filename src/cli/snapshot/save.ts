@@ -4,6 +4,7 @@ import { flagValue } from '../../lib/process/flags.js'
 import { replaceUserFile } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { checkArchive, type SnapshotMeta } from '../../backup/index.js'
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -43,13 +44,8 @@ export const command: CliCommand = {
   },
 }
 
-interface AgentSelfStatus {
-  readonly Config: { readonly Version: string; readonly Datacenter: string; readonly NodeName: string }
-  readonly Stats: { readonly consul?: { readonly leader?: string } }
-}
-
 /** The parts in the order in which they are appended. */
-const nameParts: Readonly<Record<string, (self: AgentSelfStatus) => string>> = {
+const nameParts: Readonly<Record<string, (self: AgentSelfJson) => string>> = {
   version: ({ Config }) => Config.Version,
   dc: ({ Config }) => Config.Datacenter,
   node: ({ Config }) => Config.NodeName,
@@ -61,7 +57,7 @@ async function withParts(client: ApiClient, file: string, requested: readonly st
   const unknown = requested.find(part => !Object.hasOwn(nameParts, part))
   if (unknown !== undefined)
     throw new MusterError('USAGE', `-append-filename: "${unknown}" is not one of ${Object.keys(nameParts).join(', ')}`)
-  const self = await client.get<AgentSelfStatus>('/v1/agent/self')
+  const self = await client.get<AgentSelfJson>('/v1/agent/self')
   const values = Object.entries(nameParts).flatMap(([part, read]) =>
     requested.includes(part) ? [read(self).replaceAll('/', '_')] : [],
   )

@@ -1,24 +1,9 @@
+import type { TemplateJson } from '../../model/api/agent.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
 import { getMusterOnly } from '../api/consul-agent.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-
-/** An entry of `/v1/agent/templates`. */
-interface TemplateRow {
-  readonly Destination: string
-  readonly Source: string
-  readonly Origin: string
-  readonly State: string
-  readonly LastRender: string | null
-  readonly LastWrite: string | null
-  readonly LastError: { readonly At: string; readonly Message: string } | null
-  readonly WaitingFor: readonly string[]
-  readonly FilteredByACLs: readonly string[]
-  readonly CommandPending: boolean
-  readonly LastCommand: { readonly At: string; readonly Error: string; readonly Output: string } | null
-  readonly Redacted: boolean
-}
 
 export const command: CliCommand = {
   usage: 'template status [options]',
@@ -36,7 +21,7 @@ export const command: CliCommand = {
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const rows = await getMusterOnly<readonly TemplateRow[]>(
+    const rows = await getMusterOnly<readonly TemplateJson[]>(
       await ApiClient.connect(flags, io),
       '/v1/agent/templates',
       'templates',
@@ -47,7 +32,7 @@ export const command: CliCommand = {
   },
 }
 
-function describe(row: TemplateRow): string {
+function describe(row: TemplateJson): string {
   const { LastError: error, LastCommand: run } = row
   const fields: readonly (readonly [label: string, text: string])[] = [
     ['State', row.State + (row.CommandPending ? ', command pending' : '')],

@@ -1,14 +1,11 @@
 // Reads what a deployment needs to know about one host from the fleet status. Pure.
+import type { MemberJson } from '../../model/api/agent.js'
 import { serviceName } from '../stages/definitions.js'
 import type { HostStatus, Unverified } from './types.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unmetTexts, type AgentGroup, type FleetStatus } from '../../model/fleet-status.js'
 
-export interface Member {
-  readonly Name: string
-  readonly Status: number
-  readonly Tags: Readonly<Record<string, string>>
-}
+export type Member = Pick<MemberJson, 'Name' | 'Status' | 'Tags'>
 
 export const isAlive = ({ Status }: Member): boolean => Status === 1
 export const hasFailed = ({ Status }: Member): boolean => Status === 4

@@ -5,6 +5,7 @@ import { list, text } from '../../lib/data/field-values.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
+import type { ChangeLogJson } from '../../model/api/changes.js'
 import type { ChangeEntry } from '../../model/changes.js'
 import { checkPermission } from '../../policy/index.js'
 import { ChangeFilter, changeResources } from '../access/change-filter.js'
@@ -100,7 +101,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   })
   const servers = [own, ...others]
   const entries = mergeResults(results.map(result => result?.entries ?? []))
-  const body = {
+  const body: ChangeLogJson = {
     Changes: entries.slice(-limit).map(changeJson),
     Truncated: entries.length > limit || results.some(result => result?.isTruncated),
     Unresponsive: servers.flatMap(({ name }, at) => (results[at] === undefined ? filter.serverName(name) : [])).sort(),

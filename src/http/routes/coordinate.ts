@@ -1,3 +1,4 @@
+import type { DatacenterCoordinatesJson } from '../../model/api/catalog.js'
 import { denied } from '../../policy/index.js'
 import { authorizeNodeWrite, guarded, updateCoordinates, type NodeCoordinate } from '../../catalog/index.js'
 import { startCoordinate } from '../../model/catalog/coordinate.js'
@@ -10,7 +11,7 @@ import { builtJson } from '../reads/reads.js'
 import { readsNamedNode } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
-import { coordinateJson, nodeCoordinateJson } from '../serializers/coordinate-json.js'
+import { nodeCoordinateJson } from '../serializers/coordinate-json.js'
 
 /** The body is a name and a few numbers. */
 const bodyLimit = (): number => 16 * 1024
@@ -113,7 +114,7 @@ async function update({ catalog }: RouteDeps, { body, caller }: ApiRequest): Pro
 }
 
 /** Returns the servers' WAN coordinates by datacenter, nearest first. A single server has the initial coordinate. */
-function datacenters({ coordinates, membership }: RouteDeps) {
+function datacenters({ coordinates, membership }: RouteDeps): readonly DatacenterCoordinatesJson[] {
   const known =
     coordinates?.ofDatacenters()
     ?? membership.datacenters().map(datacenter => ({
@@ -129,10 +130,6 @@ function datacenters({ coordinates, membership }: RouteDeps) {
   return known.map(({ datacenter, servers }) => ({
     Datacenter: datacenter,
     AreaID: 'wan',
-    Coordinates: servers.map(({ node: name, coordinate }) => ({
-      Node: name,
-      Segment: '',
-      Coord: coordinateJson(coordinate),
-    })),
+    Coordinates: servers.map(nodeCoordinateJson),
   }))
 }

@@ -1,5 +1,7 @@
 import type { CatalogReads } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
+import type { ProblemJson } from '../../model/api/agent.js'
+import type { DeclaredListJson } from '../../model/api/catalog.js'
 import { checkPermission, type AclFilter } from '../../policy/index.js'
 import type { RouteDeps } from '../deps.js'
 import { waiting } from '../parameters.js'
@@ -70,12 +72,14 @@ function oneOf<Type extends string>(allowed: readonly Type[], text: string): Typ
 
 function listProblems({ declarations, agent }: RouteDeps, { query, caller }: ApiRequest): ApiResponse {
   const lookup = { type: oneOf(lookupTypes, query.first('type')), name: query.first('name') }
-  const rows = (declarations?.problemsBehind(lookup, caller) ?? []).map(({ code, subject, cause, remedy }) => ({
-    Code: code,
-    Subject: subject,
-    Cause: cause,
-    Remedy: remedy,
-  }))
+  const rows: readonly ProblemJson[] = (declarations?.problemsBehind(lookup, caller) ?? []).map(
+    ({ code, subject, cause, remedy }) => ({
+      Code: code,
+      Subject: subject,
+      Cause: cause,
+      Remedy: remedy,
+    }),
+  )
   return json(rows.length === 0 ? rows : agent.expansion.secrets.maskAll(rows))
 }
 
@@ -92,7 +96,7 @@ function list({ catalog, reads, settings }: RouteDeps, request: ApiRequest): Pro
       else if (settings().acl.enableKeyListPolicy) checkPermission(caller, 'key', 'list', query.first('prefix'))
     },
     build: (_isClientWaiting, aclFilter) => {
-      const found = []
+      const found: DeclaredListJson['Objects'][number][] = []
       for (const one of select(catalog, type, query, aclFilter)) if (found.push(one) > maxObjects) break
       const after = `,"More":${found.length > maxObjects}}`
       return { ...mappedJsonList(found.slice(0, maxObjects), one => one), before: '{"Objects":', after }

@@ -1,3 +1,4 @@
+import type { EventJson } from '../../model/api/data.js'
 import { AclFilter } from '../../policy/index.js'
 import { fireEvent, type EventData, type UserEvent } from '../../catalog/index.js'
 import { EventLog, newEvent } from '../../cluster/index.js'
@@ -86,7 +87,10 @@ async function list({ events, settings, revocations }: RouteDeps, request: ApiRe
   )
 }
 
-const eventJson = ({ id, name, payload, nodeFilter, serviceFilter, tagFilter }: EventData, time: number) => ({
+const eventJson = (
+  { id, name, payload, nodeFilter, serviceFilter, tagFilter }: EventData,
+  time: number,
+): EventJson => ({
   ID: id,
   Name: name,
   Payload: payload === '' ? null : payload,

@@ -1,3 +1,7 @@
+import type { Fields } from '../../lib/data/plain-data.js'
+import type { CountsJson, ServiceSummaryJson, NodeDetailsJson, NodeHeadJson } from '../../model/api/catalog.js'
+import type { SessionDetailsJson } from '../../model/api/data.js'
+import type { DnsLookupJson } from '../../model/api/dns.js'
 import type { AclFilter } from '../../policy/index.js'
 import { addTo } from '../../lib/data/grouped.js'
 import { isDeclaredNode, type Check, type Instance, type Node, type Service } from '../../catalog/index.js'
@@ -109,7 +113,7 @@ function counts({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<Api
         JSON.stringify({
           Nodes: aclFilter.of(catalog.nodes.all(), ({ node }) => aclFilter.canRead('node', node)).length,
           Checks: aclFilter.of(catalog.checks.all(), check => aclFilter.canReadCheck(check)).length,
-        }),
+        } satisfies CountsJson),
       ),
   })
 }
@@ -125,7 +129,7 @@ function sessions({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<A
         JSON.stringify(
           aclFilter
             .of(catalog.sessions.all(), ({ node }) => aclFilter.canRead('session', node))
-            .map(session => ({
+            .map((session): SessionDetailsJson => ({
               ...sessionJson(session),
               Keys: aclFilter.of(catalog.kv.heldBy(session.id), key => aclFilter.canRead('key', key)),
             })),
@@ -152,7 +156,7 @@ async function dnsLookup({ lookupDns, settings }: RouteDeps, { query }: ApiReque
   return json({
     Code: code,
     Records: records.map(record => ({ Name: record.name, Type: record.type, TTL: record.ttl, Data: record.data })),
-  })
+  } satisfies DnsLookupJson)
 }
 
 function nodes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
@@ -255,7 +259,7 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
     ConnectNative: false,
     ConnectedWithProxy: false,
     ConnectedWithGateway: false,
-  }
+  } satisfies ServiceSummaryJson & Fields
 }
 
 interface NodeWithEntries {
@@ -274,7 +278,7 @@ const nodeDetails = ({ catalog }: RouteDeps, node: Node, aclFilter: AclFilter): 
   checks: aclFilter.of(catalog.checks.ofNode(node.node), check => aclFilter.canReadCheck(check)),
 })
 
-const nodeInfoJson = ({ node, services, checks }: NodeWithEntries) => ({
+const nodeInfoJson = ({ node, services, checks }: NodeWithEntries): NodeDetailsJson => ({
   ...nodeHead(node),
   Services: services.map(nodeServiceJson),
   Checks: checks.map(checkJson),
@@ -287,7 +291,7 @@ function nodeInfo(fragments: Fragments, { node, declaredAt, services, checks }: 
   return `${JSON.stringify({ ...nodeHead(node), DeclaredAt: declaredAt }).slice(0, -1)},"Services":[${servicesJson.join(',')}],"Checks":[${checksJson.join(',')}]}`
 }
 
-const nodeHead = (one: Node) => ({
+const nodeHead = (one: Node): NodeHeadJson => ({
   ID: one.id,
   Node: one.node,
   Address: one.address,

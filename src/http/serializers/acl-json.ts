@@ -1,3 +1,11 @@
+import type {
+  TokenJson,
+  PolicyJson,
+  RoleJson,
+  AuthMethodJson,
+  BindingRuleJson,
+  PolicyTemplateJson,
+} from '../../model/api/acl.js'
 import type { DeclaredAclKind, PolicyTemplate } from '../../policy/index.js'
 import {
   contentHash,
@@ -76,7 +84,7 @@ const indexes = ({ created, modified }: { readonly created: number; readonly mod
   ModifyIndex: modified,
 })
 
-export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion) => ({
+export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion): TokenJson => ({
   AccessorID: token.accessor,
   SecretID: showsSecret ? token.secret : hidden,
   Description: token.description,
@@ -94,12 +102,12 @@ export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean, 
 })
 
 /** List form of a token: a legacy token is flagged and its rules are omitted. */
-export function tokenStubJson(token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion) {
+export function tokenStubJson(token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion): TokenJson {
   const { Rules: rules, ...stub } = tokenJson(token, names, showsSecret, consul)
   return rules === undefined ? stub : { ...stub, Legacy: true }
 }
 
-export const policyJson = (policy: Policy, state: Origins) => ({
+export const policyJson = (policy: Policy, state: Origins): PolicyJson => ({
   ID: policy.id,
   Name: policy.name,
   Description: policy.description,
@@ -111,7 +119,7 @@ export const policyJson = (policy: Policy, state: Origins) => ({
 })
 
 /** List form of a policy, without its rules. */
-export const policyStubJson = (policy: Policy, state: Origins) => ({
+export const policyStubJson = (policy: Policy, state: Origins): Omit<PolicyJson, 'Rules'> => ({
   ID: policy.id,
   Name: policy.name,
   Description: policy.description,
@@ -121,7 +129,7 @@ export const policyStubJson = (policy: Policy, state: Origins) => ({
   ...indexes(policy),
 })
 
-export const roleJson = (role: Role, names: LinkNames, consul: ConsulVersion) => ({
+export const roleJson = (role: Role, names: LinkNames, consul: ConsulVersion): RoleJson => ({
   ID: role.id,
   Name: role.name,
   Description: role.description,
@@ -132,7 +140,7 @@ export const roleJson = (role: Role, names: LinkNames, consul: ConsulVersion) =>
 })
 
 /** List form of an auth method, without its configuration. */
-export const authMethodStubJson = (method: AuthMethod, state: Origins) => ({
+export const authMethodStubJson = (method: AuthMethod, state: Origins): AuthMethodJson => ({
   ...(method.maxTokenTtl > 0 && { MaxTokenTTL: formatDuration(method.maxTokenTtl) }),
   Name: method.name,
   Type: method.type,
@@ -143,12 +151,16 @@ export const authMethodStubJson = (method: AuthMethod, state: Origins) => ({
   ...indexes(method),
 })
 
-export function authMethodJson(method: AuthMethod, state: Origins) {
+export function authMethodJson(method: AuthMethod, state: Origins): AuthMethodJson {
   const { CreateIndex, ModifyIndex, ...stub } = authMethodStubJson(method, state)
   return { ...stub, Config: method.config, CreateIndex, ModifyIndex }
 }
 
-export const bindingRuleJson = (rule: BindingRule, state: Origins, { nameVariable }: ConsulVersion) => ({
+export const bindingRuleJson = (
+  rule: BindingRule,
+  state: Origins,
+  { nameVariable }: ConsulVersion,
+): BindingRuleJson => ({
   ID: rule.id,
   Description: rule.description,
   AuthMethod: rule.authMethod,
@@ -169,7 +181,7 @@ export const legacyTokenJson = (token: Token) => ({
   ...indexes(token),
 })
 
-export const policyTemplateJson = ({ name, schema, text, description }: PolicyTemplate) => ({
+export const policyTemplateJson = ({ name, schema, text, description }: PolicyTemplate): PolicyTemplateJson => ({
   TemplateName: name,
   Schema: schema,
   Template: text,

@@ -1,7 +1,10 @@
 import { checkTimes, isAdvisory, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
+import type { Fields } from '../../lib/data/plain-data.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
+import type { AgentServiceJson, MemberJson } from '../../model/api/agent.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { checkJson, proxyJson, statusSinceJson, taggedAddresses } from './catalog-json.js'
 import type { ConsulVersion } from '../../consul-version.js'
 import { optionFields } from '../../model/catalog/service-fields.js'
@@ -16,7 +19,10 @@ function tagChecksJson({ definition: { tagChecks }, tagStatuses }: Omit<LocalSer
   return entries && { TagsFromChecks: Object.fromEntries(entries) }
 }
 
-export const agentServiceJson = ({ definition, origin, tagStatuses }: LocalService, datacenter: string) => ({
+export const agentServiceJson = (
+  { definition, origin, tagStatuses }: LocalService,
+  datacenter: string,
+): AgentServiceJson => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),
   ID: definition.id,
   Service: definition.name,
@@ -40,7 +46,11 @@ export const agentServiceJson = ({ definition, origin, tagStatuses }: LocalServi
  * A local check. Its indexes are 0 because they belong to the catalog. Its definition is omitted because other agents
  * have no use for it.
  */
-export const agentCheckJson = (check: LocalCheck, node: string, secrets: SecretValues) => ({
+export const agentCheckJson = (
+  check: LocalCheck,
+  node: string,
+  secrets: SecretValues,
+): CheckJson & { readonly Origin: string } => ({
   ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
   ...(check.definition?.written.Expect !== undefined && { Expect: secrets.maskAll(check.definition.written.Expect) }),
   ...(isAdvisory(check) && { Advisory: true }),
@@ -65,7 +75,7 @@ const withReportedVersion = (tags: Member['tags'], reported: string): Member['ta
   tags.build?.includes(':') === true ? { ...tags, build: tags.build.replace(/^[^:]*/, reported) } : tags
 
 /** The protocol versions are those of a Consul 1.10 agent, which clients expect. */
-export const memberJson = (member: Member, { reported }: ConsulVersion) => ({
+export const memberJson = (member: Member, { reported }: ConsulVersion): MemberJson & Fields => ({
   Name: member.name,
   Addr: member.address,
   Port: member.port,

@@ -1,9 +1,11 @@
-import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
+import type { Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
+import type { NodeJson, CatalogServiceJson, CheckJson, InstanceJson } from '../../model/api/catalog.js'
+import type { StoredCheck } from '../../model/catalog/check-fields.js'
 import { localityJson } from '../../model/catalog/locality.js'
 import { optionFields } from '../../model/catalog/service-fields.js'
 
 /** A node in `/v1/catalog/nodes`. */
-export const nodeJson = (node: Node, datacenter: string) => ({
+export const nodeJson = (node: Node, datacenter: string): NodeJson => ({
   ID: node.id,
   Node: node.node,
   Address: node.address,
@@ -17,7 +19,7 @@ export const nodeJson = (node: Node, datacenter: string) => ({
 })
 
 /** A service nested in a node or health entry. Empty `Meta` is null, which Consul does here and nowhere else. */
-export const nodeServiceJson = (service: Service) => ({
+export const nodeServiceJson = (service: Service): CatalogServiceJson => ({
   ...(service.kind !== '' && { Kind: service.kind }),
   ID: service.id,
   Service: service.name,
@@ -73,11 +75,8 @@ const maxDateMs = 8.64e15
 export const statusSinceJson = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
   since === undefined || Math.abs(since) > maxDateMs ? {} : { StatusSince: new Date(since).toISOString() }
 
-/** A catalog check, or a local check, which has no catalog revisions. */
-type SerializableCheck = Omit<Check, 'created' | 'modified'> & { readonly created: number; readonly modified: number }
-
-/** A check in `/v1/health/*`. */
-export const checkJson = (check: SerializableCheck) => ({
+/** A check in `/v1/health/*`, or a local check, which has no catalog revisions. */
+export const checkJson = (check: StoredCheck & { readonly created: number; readonly modified: number }): CheckJson => ({
   Node: check.node,
   CheckID: check.id,
   Name: check.name,
@@ -98,7 +97,7 @@ export const checkJson = (check: SerializableCheck) => ({
 })
 
 /** An instance and its checks in `/v1/health/service/:name`. */
-export const healthEntryJson = (instance: Instance, datacenter: string) => ({
+export const healthEntryJson = (instance: Instance, datacenter: string): InstanceJson => ({
   Node: nodeJson(instance.node, datacenter),
   Service: nodeServiceJson(instance.service),
   Checks: instance.checks.map(checkJson),

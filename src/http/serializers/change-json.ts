@@ -1,11 +1,10 @@
 import { count } from '../../lib/text/count.js'
 import { anonymousAccessor } from '../../model/acl/access.js'
+import type { ChangeJson } from '../../model/api/changes.js'
 import type { ChangeActor, ChangeEntry } from '../../model/changes.js'
 
 /** Adds the texts that the CLI and the web UI show. */
-export const changeJson = (
-  entry: ChangeEntry,
-): ChangeEntry & { readonly Subject: string; readonly Message: string } => ({
+export const changeJson = (entry: ChangeEntry): ChangeJson => ({
   ...entry,
   Subject: subjectOf(entry),
   Message: messageOf(entry),

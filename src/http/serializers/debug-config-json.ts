@@ -4,12 +4,13 @@ import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import { tlsVersions } from '../../lib/net/certificates/tls-settings.js'
 import { consulVersions } from '../../consul-version.js'
 import type { Settings } from '../../config/index.js'
+import type { DebugConfigJson } from '../../model/api/agent.js'
 
 /**
  * `DebugConfig` in `/v1/agent/self`: the effective settings with Consul 1.10's names and formats, since clients read
  * the domain, ports and addresses from it. Omits secrets and settings that do not apply to muster.
  */
-export const debugConfigJson = (settings: Settings, nodeId: string): Readonly<Record<string, unknown>> => ({
+export const debugConfigJson = (settings: Settings, nodeId: string): Required<DebugConfigJson> => ({
   ...agentJson(settings, nodeId),
   ...dnsJson(settings),
   ...httpJson(settings),
@@ -17,7 +18,7 @@ export const debugConfigJson = (settings: Settings, nodeId: string): Readonly<Re
   ...clusterJson(settings),
 })
 
-function agentJson(settings: Settings, nodeId: string): Readonly<Record<string, unknown>> {
+function agentJson(settings: Settings, nodeId: string) {
   const { log, telemetry, ui, unixSockets } = settings
   return {
     ACLsEnabled: settings.acl.enabled,
@@ -65,7 +66,7 @@ function agentJson(settings: Settings, nodeId: string): Readonly<Record<string, 
   }
 }
 
-function dnsJson({ dns, domain, altDomain, addresses, ports, recursors }: Settings): Readonly<Record<string, unknown>> {
+function dnsJson({ dns, domain, altDomain, addresses, ports, recursors }: Settings) {
   const { soa } = dns
   return {
     DNSARecordLimit: dns.aRecordLimit,

@@ -1,4 +1,6 @@
 import type { Check, Instance, AddressTranslation, PreparedQuery } from '../../catalog/index.js'
+import type { InstanceJson } from '../../model/api/catalog.js'
+import type { PreparedQueryJson } from '../../model/api/data.js'
 import { checkJson, nodeServiceJson, nodeJson } from './catalog-json.js'
 
 /** Replaces a token that the caller may not see. */
@@ -8,7 +10,7 @@ export const hiddenToken = '<hidden>'
 export const preparedQueryJson = (
   { id, name, session, token, template, service, ttl, created, modified }: PreparedQuery,
   showsToken: boolean,
-) => ({
+): PreparedQueryJson => ({
   ID: id,
   Name: name,
   Session: session,
@@ -54,7 +56,7 @@ export class QueryNodes {
       Node: nodeJson(translation.node(node), datacenter),
       Service: { ...nodeServiceJson(translation.service(service)), Tags: nullIfEmpty(service.tags) },
       Checks: checks.map(queryCheckJson),
-    })
+    } satisfies InstanceJson)
     this.#cache.set(instance, { datacenter, translation, json })
     return json
   }

@@ -1,14 +1,10 @@
+import type { Work } from '../../lib/async/in-slices.js'
+import type { Fields } from '../../lib/data/plain-data.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
+import type { PlanJson, ReloadSummaryJson, ConfigFileJson } from '../../model/api/config.js'
 import type { PlannedChange } from '../../model/catalog/declared.js'
 import type { AgentApi, AutomaticReload, PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
-import {
-  changesJson,
-  configPlanJson,
-  diagnosticJson,
-  restartJson,
-  type LoadedFile,
-  type NeedsRestart,
-} from '../../config/index.js'
+import { changesJson, configPlanJson, diagnosticJson, restartJson, type LoadedFile } from '../../config/index.js'
 
 function notIn({ changes }: PlanReport, others: readonly PlannedChange[]): readonly PlannedChange[] {
   const listed = new Set(changes.map(({ kind, id }) => `${kind} ${id}`))
@@ -20,7 +16,7 @@ export function* planJson(
   report: PlanReport,
   expansion: AgentApi['expansion'],
   inCatalog: readonly PlannedChange[] = [],
-) {
+): Work<PlanJson> {
   const plan = yield* configPlanJson(report, expansion)
   const others = notIn(report, inCatalog).map(({ op, kind, name, location }) => ({
     Op: op,
@@ -35,7 +31,7 @@ const sinceJson = ({ since }: { readonly since?: number }) =>
   since === undefined ? {} : { Since: new Date(since).toISOString() }
 
 /** The response of `/v1/agent/reload?format=json`. */
-export function* reloadJson(report: ReloadReport, expansion: AgentApi['expansion']) {
+export function* reloadJson(report: ReloadReport, expansion: AgentApi['expansion']): Work<PlanJson & Fields> {
   return {
     ...(yield* planJson(report, expansion)),
     NeedsRestart: report.needsRestart.map(one => ({ ...restartJson(one), ...sinceJson(one) })),
@@ -60,7 +56,7 @@ export function* automaticReloadJson({ number, at, changes, settings }: Automati
 }
 
 /** The outcome and change counts of a recent reload. */
-export const reloadSummaryJson = (summary: ReloadSummary) => ({
+export const reloadSummaryJson = (summary: ReloadSummary): ReloadSummaryJson => ({
   Number: summary.number,
   Cause: summary.cause,
   At: new Date(summary.at).toISOString(),
@@ -75,7 +71,7 @@ export const reloadSummaryJson = (summary: ReloadSummary) => ({
 })
 
 /** A configuration file in `/v1/agent/config`. */
-export const configFileJson = (file: LoadedFile) => ({
+export const configFileJson = (file: LoadedFile): ConfigFileJson => ({
   Path: file.path,
   State: file.state,
   Services: file.services,
@@ -83,6 +79,3 @@ export const configFileJson = (file: LoadedFile) => ({
   Hash: file.hash,
   Diagnostics: file.diagnostics.map(diagnosticJson),
 })
-
-/** Settings waiting for a restart, for `/v1/agent/self`. */
-export const restartsJson = (waiting: readonly NeedsRestart[]) => waiting.map(restartJson)

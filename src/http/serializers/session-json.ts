@@ -1,4 +1,5 @@
 import type { Session } from '../../catalog/index.js'
+import type { SessionJson } from '../../model/api/data.js'
 
 const nanoseconds = 1e6
 
@@ -6,7 +7,7 @@ const nanoseconds = 1e6
  * A session in `/v1/session/*`. `Checks` is the legacy form of `NodeChecks` and `ServiceChecks`, present only if the
  * session used it.
  */
-export const sessionJson = (session: Session) => ({
+export const sessionJson = (session: Session): SessionJson => ({
   ID: session.id,
   Name: session.name,
   Node: session.node,

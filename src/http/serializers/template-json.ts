@@ -1,4 +1,6 @@
 import type { Caller } from '../../model/acl/access.js'
+import type { TemplateJson } from '../../model/api/agent.js'
+import type { TemplatePreviewJson } from '../../model/api/config.js'
 import type { DataRead, GuardedText, TemplatePreview, TemplateStatus } from '../../model/consumers/templates.js'
 
 function mayRead({ authorizer }: Caller, read: DataRead): boolean {
@@ -21,10 +23,10 @@ export function revealTo(caller: Caller): (guarded: GuardedText) => string {
 
 type Reveal = ReturnType<typeof revealTo>
 
-const timeJson = (at: number | undefined): string | null => (at === undefined ? null : new Date(at).toISOString())
+const timeJson = (at: number): string => new Date(at).toISOString()
 
 /** An entry of `/v1/agent/templates`. */
-export function templateJson(status: TemplateStatus, reveal: Reveal) {
+export function templateJson(status: TemplateStatus, reveal: Reveal): TemplateJson {
   const { lastError: error, lastCommand: command, waitingFor, filtered } = status
   const guarded = [...waitingFor, ...filtered, error?.message, command?.output].filter(one => one !== undefined)
   return {
@@ -32,8 +34,8 @@ export function templateJson(status: TemplateStatus, reveal: Reveal) {
     Source: status.source,
     Origin: status.origin,
     State: status.state,
-    LastRender: timeJson(status.lastRender),
-    LastWrite: timeJson(status.lastWrite),
+    LastRender: status.lastRender === undefined ? null : timeJson(status.lastRender),
+    LastWrite: status.lastWrite === undefined ? null : timeJson(status.lastWrite),
     LastError: error === undefined ? null : { At: timeJson(error.at), Message: reveal(error.message) },
     WaitingFor: waitingFor.map(reveal),
     FilteredByACLs: filtered.map(reveal),
@@ -47,7 +49,10 @@ export function templateJson(status: TemplateStatus, reveal: Reveal) {
 }
 
 /** An entry of `Templates` in `/v1/agent/plan`. */
-export const templatePreviewJson = ({ destination, origin, diff, problem }: TemplatePreview, reveal: Reveal) => ({
+export const templatePreviewJson = (
+  { destination, origin, diff, problem }: TemplatePreview,
+  reveal: Reveal,
+): TemplatePreviewJson => ({
   Destination: destination,
   Origin: origin,
   Diff: reveal(diff),

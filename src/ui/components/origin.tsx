@@ -1,6 +1,6 @@
+import type { AgentSelfJson } from '../../model/api/agent.js'
 import { useLive } from '../live/live.js'
 import { datacenter, linkTo } from '../route.js'
-import type { AgentSelfJson } from '../types.js'
 
 /** Links a position such as `conf/web3.json:4` or `conf/web3.json:4:7` to that line. */
 export function OriginLink({ origin }: { readonly origin: string }) {

@@ -1,6 +1,7 @@
 // Reconstructs the past states of an instance from its current checks and the change log. Pure.
+import type { ChangeEntry } from '../../model/changes.js'
 import type { HealthState } from '../types.js'
-import type { ChangeJson, Period, ServiceLog } from './service-log.js'
+import type { Period, ServiceLog } from './service-log.js'
 import { tracksOf, type CurrentCheck, type Track } from './tracks.js'
 
 export type PastState = HealthState | 'unregistered' | 'unknown'
@@ -36,7 +37,7 @@ export function timeline({ node, id, checks }: CurrentInstance, log: ServiceLog)
 const maxStartupMs = 1000
 
 /** Counts the moment before the first results of a new instance's checks as the time before its registration. */
-function withoutStartups(segments: readonly Segment[], entries: readonly ChangeJson[]): readonly Segment[] {
+function withoutStartups(segments: readonly Segment[], entries: readonly ChangeEntry[]): readonly Segment[] {
   const registrations = entries.filter(({ Kind, Action }) => Kind === 'service' && Action === 'registered')
   const isStartup = ({ from, to, state }: Segment): boolean =>
     state === 'critical'
@@ -65,7 +66,7 @@ function stateAt(tracks: readonly Track[], time: number): PastState {
 }
 
 /** The periods in which a server has only counted the repeats of a change. */
-function skippedRepeats(entries: readonly ChangeJson[], windowStart: number): readonly Period[] {
+function skippedRepeats(entries: readonly ChangeEntry[], windowStart: number): readonly Period[] {
   const lastRecorded = new Map<string, number>()
   return entries.flatMap(({ Time, Kind, Action, ID, Frequent, Skipped = 0 }) => {
     const key = [Kind, Action, ID].join('\0')

@@ -2,8 +2,9 @@
  * A *track* is one thing about an instance that changes over time: the status of a check, or whether the instance is
  * registered. Its value is a status, `none` while it does not exist, or undefined if the log does not record it.
  */
-import type { CheckJson } from '../types.js'
-import type { ChangeJson, Period } from './service-log.js'
+import type { CheckJson } from '../../model/api/catalog.js'
+import type { ChangeEntry } from '../../model/changes.js'
+import type { Period } from './service-log.js'
 
 export type CurrentCheck = Pick<CheckJson, 'CheckID' | 'Status' | 'ServiceID' | 'StatusSince'>
 
@@ -29,7 +30,7 @@ const agentCheck = 'serfHealth'
 /** Returns the tracks of the registration, and of each check that an instance has or had. */
 export function tracksOf(
   checks: readonly CurrentCheck[],
-  entries: readonly ChangeJson[],
+  entries: readonly ChangeEntry[],
   gaps: readonly Period[],
 ): readonly Track[] {
   const trackOf = (id: TrackId, current: string, since = ''): Track => {
@@ -65,7 +66,7 @@ function recordedValue(transitions: readonly Transition[], time: number): string
   return earlier !== undefined && later !== undefined && earlier !== later ? undefined : (earlier ?? later)
 }
 
-function transitionOf(entry: ChangeJson, track: TrackId): Transition | undefined {
+function transitionOf(entry: ChangeEntry, track: TrackId): Transition | undefined {
   const values = valuesAround(entry, track)
   if (values === undefined) return undefined
   return { time: Date.parse(entry.Time), before: values.before, after: entry.Uncertain ? undefined : values.after }
@@ -76,7 +77,7 @@ function transitionOf(entry: ChangeJson, track: TrackId): Transition | undefined
  * entries of their own, so their values are unknown.
  */
 function valuesAround(
-  { Kind, Action, ID, Previous }: ChangeJson,
+  { Kind, Action, ID, Previous }: ChangeEntry,
   { kind, isOfNode, checkId }: TrackId,
 ): Omit<Transition, 'time'> | undefined {
   if (Kind === 'check' && ID === checkId)

@@ -1,18 +1,20 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { InstanceJson } from '../../model/api/catalog.js'
+import type { ChangeLogJson } from '../../model/api/changes.js'
+import type { ChangeEntry } from '../../model/changes.js'
 import { withQuery } from '../api.js'
 import { instanceKey } from '../instances.js'
 import { datacenter } from '../route.js'
 import type { Live } from '../live/live.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { InstanceJson } from '../types.js'
-import { serviceLog, type ChangeJson, type ChangeLogJson, type Period } from './service-log.js'
+import { serviceLog, type Period } from './service-log.js'
 import { timeline, type Segment } from './timeline.js'
 
 export interface InstanceHistory {
   readonly window: Period
   readonly segments: readonly Segment[]
-  readonly deployments: readonly ChangeJson[]
+  readonly deployments: readonly ChangeEntry[]
 }
 
 interface ServiceHistory {

@@ -1,3 +1,5 @@
+import type { CheckJson } from '../../model/api/catalog.js'
+import type { FleetStatus, AgentGroup } from '../../model/fleet-status.js'
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
 import type { Live } from '../live/live.js'
@@ -6,26 +8,25 @@ import { StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentGroupJson, CheckJson, FleetJson } from '../types.js'
 
 const { agentReport: words } = texts
 
 const refreshMs = 5000
 
 /** Polls the reports of one agent, of the agents that have an instance of a service, or by default of all agents. */
-export const useReports = (selection?: { readonly node: string } | { readonly service: string }): Live<FleetJson> =>
-  useData<FleetJson>(withQuery('/v1/status/fleet', { ...selection, dc: datacenter.value }), '', refreshMs)
+export const useReports = (selection?: { readonly node: string } | { readonly service: string }): Live<FleetStatus> =>
+  useData<FleetStatus>(withQuery('/v1/status/fleet', { ...selection, dc: datacenter.value }), '', refreshMs)
 
 /** False for an external or a mirrored node. */
 export const hasAgent = ({ Origin }: { readonly Origin?: string | undefined }, checks: readonly CheckJson[]): boolean =>
   Origin === undefined && checks.some(({ CheckID }) => CheckID === 'serfHealth')
 
 /** A response can cover other nodes too: a name with `*` or `?` is a pattern. */
-const ofNode = <Group extends Pick<AgentGroupJson, 'Nodes'>>(groups: readonly Group[], node: string): Group[] =>
+const ofNode = <Group extends Pick<AgentGroup, 'Nodes'>>(groups: readonly Group[], node: string): Group[] =>
   groups.filter(({ Nodes }) => Nodes.includes(node))
 
 interface ReportProps {
-  readonly reports: Live<FleetJson>
+  readonly reports: Live<FleetStatus>
   readonly node: string
 }
 
@@ -61,7 +62,7 @@ export function AgentReport({ reports, node }: ReportProps) {
   )
 }
 
-function ReportedProblems({ fleet, node }: { readonly fleet: FleetJson; readonly node: string }) {
+function ReportedProblems({ fleet, node }: { readonly fleet: FleetStatus; readonly node: string }) {
   const problems = ofNode(fleet.Problems, node)
   const [unknown] = ofNode(fleet.Agents.Unknown, node)
   if (problems.length === 0 && unknown === undefined)

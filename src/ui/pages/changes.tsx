@@ -1,4 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks'
+import type { ChangeLogJson } from '../../model/api/changes.js'
 import { withQuery } from '../api.js'
 import { Table } from '../components/table.js'
 import { localTimestamp } from '../components/time.js'
@@ -9,12 +10,6 @@ import { datacenter, linkTo, queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
 import { LoadedData } from '../components/loaded-data.js'
 
-interface ChangesJson {
-  readonly Changes: readonly Readonly<Record<'Time' | 'Subject' | 'Action' | 'Message', string>>[]
-  readonly Truncated: boolean
-  readonly Unresponsive: readonly string[]
-}
-
 const { changes: words } = texts
 
 const refreshMs = 5000
@@ -24,14 +19,18 @@ const refreshMs = 5000
  * whole log, so it is repeated only when there is a new change.
  * @param version triggers an earlier check for new changes
  */
-function useChanges(selection: Readonly<Record<string, string>>, limit: number, version?: unknown): Live<ChangesJson> {
+function useChanges(
+  selection: Readonly<Record<string, string>>,
+  limit: number,
+  version?: unknown,
+): Live<ChangeLogJson> {
   const query = { ...selection, deployments: selection.service ? 'true' : '', dc: datacenter.value }
-  const newest = useData<ChangesJson>(
+  const newest = useData<ChangeLogJson>(
     withQuery('/v1/changes', { ...query, since: '1m', until: '', limit: '1' }),
     version,
     refreshMs,
   )
-  return useData<ChangesJson>(
+  return useData<ChangeLogJson>(
     newest.state === 'loading' ? undefined : withQuery('/v1/changes', { ...query, limit: String(limit) }),
     newest.state === 'ready' ? [newest.data.Changes[0]?.Time, ...newest.data.Unresponsive].join() : newest.state,
   )
@@ -114,7 +113,7 @@ function Filter({ name, label }: { readonly name: string; readonly label: string
   )
 }
 
-function ChangeTable({ Changes: changes, Unresponsive, none }: ChangesJson & { readonly none: string }) {
+function ChangeTable({ Changes: changes, Unresponsive, none }: ChangeLogJson & { readonly none: string }) {
   return (
     <>
       {Unresponsive.length > 0 && <p class="notice">{words.unresponsive(Unresponsive.join(', '))}</p>}

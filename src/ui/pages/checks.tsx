@@ -1,10 +1,11 @@
+import type { AgentServiceJson, StatusChangeJson } from '../../model/api/agent.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
 import { stateOf, StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
 import { agentRefreshMs, useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentService, CheckJson, StatusChangeJson } from '../types.js'
 
 const { service: words } = texts
 
@@ -40,7 +41,7 @@ export function AdvisoryChecks({ node, serviceId }: { readonly node: string; rea
 }
 
 /** Lists a service's `tags_from_checks`. They have no status mark, because an absent tag is not a failure. */
-export function TagChecks({ service: { TagsFromChecks } }: { readonly service: AgentService }) {
+export function TagChecks({ service: { TagsFromChecks } }: { readonly service: AgentServiceJson }) {
   if (TagsFromChecks === undefined) return null
   return (
     <ul class="checks">

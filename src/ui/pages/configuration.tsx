@@ -1,3 +1,11 @@
+import type {
+  ReloadSummaryJson,
+  PlanJson,
+  DiagnosticJson,
+  RestartJson,
+  AgentConfigJson,
+  SettingJson,
+} from '../../model/api/config.js'
 import { setQueryParam, queryParam } from '../route.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { OriginLink } from '../components/origin.js'
@@ -6,11 +14,10 @@ import { Table } from '../components/table.js'
 import { Ago } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentConfigJson, ConfigDiagnostic, Reload, PendingRestart } from '../types.js'
 
 const { files: words } = texts
 
-export function Reloads({ reloads }: { readonly reloads: readonly Reload[] }) {
+export function Reloads({ reloads }: { readonly reloads: readonly ReloadSummaryJson[] }) {
   return (
     <Table
       label={words.reloads}
@@ -32,24 +39,12 @@ export function Reloads({ reloads }: { readonly reloads: readonly Reload[] }) {
   )
 }
 
-interface PlanResponse {
-  readonly Changes: readonly {
-    readonly Op: string
-    readonly Kind: string
-    readonly ID: string
-    readonly Origin: string
-  }[]
-  readonly Settings: readonly string[]
-  readonly NeedsRestart: readonly PendingRestart[]
-  readonly Diagnostics: readonly ConfigDiagnostic[]
-}
-
 /** A file that is not watched can change without a reload. */
 const planRefreshMs = 5000
 
 /** Shows what a reload would change. Usually empty when files are watched. */
 export function Plan({ version }: { readonly version: number | undefined }) {
-  const plan = useData<PlanResponse>('/v1/agent/plan', version, planRefreshMs)
+  const plan = useData<PlanJson>('/v1/agent/plan', version, planRefreshMs)
   return (
     <LoadedData of={plan}>
       {plan => (
@@ -86,7 +81,7 @@ export function Plan({ version }: { readonly version: number | undefined }) {
 const maxDiagnostics = 20
 
 /** The errors and warnings that a reload would report, errors first. */
-function Diagnostics({ diagnostics }: { readonly diagnostics: readonly ConfigDiagnostic[] }) {
+function Diagnostics({ diagnostics }: { readonly diagnostics: readonly DiagnosticJson[] }) {
   if (diagnostics.length === 0) return null
   const errors = diagnostics.filter(({ Severity }) => Severity === 'error')
   const sorted = [...errors, ...diagnostics.filter(({ Severity }) => Severity !== 'error')]
@@ -104,7 +99,7 @@ function Diagnostics({ diagnostics }: { readonly diagnostics: readonly ConfigDia
 }
 
 /** Settings whose new values require a restart. */
-function Restarts({ waiting }: { readonly waiting: readonly PendingRestart[] }) {
+function Restarts({ waiting }: { readonly waiting: readonly RestartJson[] }) {
   if (waiting.length === 0) return null
   return (
     <section aria-labelledby="restart">
@@ -125,14 +120,8 @@ function Restarts({ waiting }: { readonly waiting: readonly PendingRestart[] }) 
   )
 }
 
-interface Setting {
-  readonly Key: string
-  readonly Value: unknown
-  readonly Origin: string
-}
-
 export function Settings({ config }: { readonly config: AgentConfigJson }) {
-  const settings = useData<readonly Setting[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
+  const settings = useData<readonly SettingJson[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
   const search = queryParam('q')
   const onlySet = queryParam('set') !== ''
   return (

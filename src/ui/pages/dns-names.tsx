@@ -1,3 +1,5 @@
+import type { InstanceJson } from '../../model/api/catalog.js'
+import type { DnsVerdictJson, DnsLookupJson } from '../../model/api/dns.js'
 import { withQuery } from '../api.js'
 import { Copyable } from '../components/copy.js'
 import { worst } from '../components/status.js'
@@ -6,7 +8,6 @@ import { useThrottled } from '../components/use-throttled.js'
 import type { Live } from '../live/live.js'
 import { datacenter } from '../route.js'
 import { texts } from '../texts.js'
-import type { InstanceJson } from '../types.js'
 
 const { dns: words } = texts
 
@@ -16,22 +17,6 @@ const maxTags = 4
 const maxRecords = 5
 /** The DNS server can learn of a change later than the page, and its settings and token change independently. */
 const refreshMs = 5000
-
-/** `/v1/agent/dns/verdict` */
-interface DnsVerdictJson {
-  readonly Name: string
-  readonly Subject: string
-  readonly InDNS: boolean | null
-  readonly Cause: string
-  readonly Instances: readonly { readonly LastResort?: true; readonly Nearer?: string }[]
-  readonly Warnings?: readonly { readonly Cause: string; readonly Remedy: string }[]
-}
-
-/** `/v1/internal/ui/dns` */
-interface DnsLookupJson {
-  readonly Code: string
-  readonly Records: readonly { readonly Type: string; readonly Data: string }[]
-}
 
 interface DnsNamesProps {
   readonly name: string

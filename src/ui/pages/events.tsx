@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import type { EventJson } from '../../model/api/data.js'
 import { request } from '../api.js'
 import { useLive } from '../live/live.js'
 import { useAction } from '../components/action.js'
@@ -8,18 +9,9 @@ import { texts } from '../texts.js'
 
 const { events: words } = texts
 
-interface Event {
-  readonly ID: string
-  readonly Name: string
-  readonly Payload: string | null
-  readonly NodeFilter: string
-  readonly ServiceFilter: string
-  readonly TagFilter: string
-}
-
 /** User events that this agent received, newest first. */
 export function Events() {
-  const live = useLive<readonly Event[]>('/v1/event/list')
+  const live = useLive<readonly EventJson[]>('/v1/event/list')
   return (
     <>
       <h1>{words.title}</h1>

@@ -1,4 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks'
+import type { AgentSelfJson } from '../../model/api/agent.js'
+import type { AgentConfigJson, ConfigFileJson, DiagnosticJson } from '../../model/api/config.js'
 import { withQuery } from '../api.js'
 import { route, queryParam, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
@@ -7,7 +9,6 @@ import { matches, Search } from '../components/search.js'
 import { useData } from '../components/use-data.js'
 import { visit } from '../navigation.js'
 import { texts } from '../texts.js'
-import type { ConfigFile, AgentConfigJson, AgentSelfJson, ConfigDiagnostic } from '../types.js'
 import { Plan, Reloads, Settings } from './configuration.js'
 
 const { files: words } = texts
@@ -101,7 +102,7 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
   )
 }
 
-function FileLink({ file, isSelected }: { readonly file: ConfigFile; readonly isSelected: boolean }) {
+function FileLink({ file, isSelected }: { readonly file: ConfigFileJson; readonly isSelected: boolean }) {
   return (
     <li>
       <a
@@ -125,19 +126,19 @@ function FileLink({ file, isSelected }: { readonly file: ConfigFile; readonly is
 /** Omits the directory, which the heading above the file's text shows. */
 const nameOf = (path: string): string => path.replace(/^.*[/\\]/s, '')
 
-const counts = (findings: readonly ConfigDiagnostic[]): [number, number] => [
+const counts = (findings: readonly DiagnosticJson[]): [number, number] => [
   findings.filter(({ Severity }) => Severity === 'error').length,
   findings.filter(({ Severity }) => Severity === 'warning').length,
 ]
 
-const stateClass = ({ State, Diagnostics }: ConfigFile): string =>
+const stateClass = ({ State, Diagnostics }: ConfigFileJson): string =>
   State !== 'applied' ? 'critical' : Diagnostics.length > 0 ? 'warning' : 'faint'
 
-const stateText = ({ State, Diagnostics }: ConfigFile): string =>
+const stateText = ({ State, Diagnostics }: ConfigFileJson): string =>
   Diagnostics.some(({ Code }) => Code === 'file-held') ? words.heldBack : words.states[State]
 
 /** Shows a file with each diagnostic below its line. */
-function FileText({ file }: { readonly file: ConfigFile }) {
+function FileText({ file }: { readonly file: ConfigFileJson }) {
   const content = useData<{ readonly Text: string; readonly Cut: boolean }>(
     withQuery('/v1/agent/config/file', { path: file.Path }),
     file.Hash,
@@ -165,7 +166,7 @@ function FileText({ file }: { readonly file: ConfigFile }) {
   )
 }
 
-function Lines({ text, findings }: { readonly text: string; readonly findings: readonly ConfigDiagnostic[] }) {
+function Lines({ text, findings }: { readonly text: string; readonly findings: readonly DiagnosticJson[] }) {
   const requestedLine = Number(queryParam('line'))
   const targetLine = requestedLine > 0 ? requestedLine : findings.find(finding => finding.Line !== undefined)?.Line
   const lines = text.replace(/\r?\n$/, '').split(/\r?\n/)
@@ -207,7 +208,7 @@ function Line({ text, column }: { readonly text: string; readonly column: number
   )
 }
 
-function DiagnosticNote({ finding: { Severity, Message, Hint, Other } }: { readonly finding: ConfigDiagnostic }) {
+function DiagnosticNote({ finding: { Severity, Message, Hint, Other } }: { readonly finding: DiagnosticJson }) {
   return (
     <div class={`finding ${Severity === 'error' ? 'critical' : 'warning'}`}>
       <p>{Message}</p>

@@ -1,6 +1,6 @@
+import type { FleetStatus, UnhealthyServer, AgentGroup, FleetProblem, ServiceStatus } from '../../model/fleet-status.js'
 import { linkTo } from '../route.js'
 import { texts } from '../texts.js'
-import type { AffectedServiceJson, AgentGroupJson, FleetJson } from '../types.js'
 import type { ProblemItem } from './problems.js'
 
 const { overview } = texts
@@ -10,7 +10,7 @@ const { overview } = texts
  * @param shownInFull the node whose own problems the page lists with their causes
  */
 export function fleetProblems(
-  { Servers, Agents, Problems, Services }: FleetJson,
+  { Servers, Agents, Problems, Services }: FleetStatus,
   shownInFull: string | undefined,
 ): readonly ProblemItem[] {
   const failed = new Set(Agents.Unknown.flatMap(({ Code, Nodes }) => (Code === 'failed' ? Nodes : [])))
@@ -24,14 +24,14 @@ export function fleetProblems(
 
 const linkToNodes = (nodes: readonly string[]): string => linkTo(['nodes', ...(nodes.length === 1 ? nodes : [])])
 
-const serverProblem = ({ Node, Status }: FleetJson['Servers']['Unhealthy'][number]): ProblemItem => ({
+const serverProblem = ({ Node, Status }: UnhealthyServer): ProblemItem => ({
   status: 'critical',
   title: overview.unhealthyServer,
   detail: `${Node}: ${Status.replace('-', ' ')}`,
   link: linkTo(['nodes']),
 })
 
-const unknownAgents = ({ Code, Message, Nodes, Since }: AgentGroupJson): ProblemItem => ({
+const unknownAgents = ({ Code, Message, Nodes, Since }: AgentGroup): ProblemItem => ({
   status: Code === 'failed' ? 'critical' : 'warning',
   title:
     Code === 'failed'
@@ -42,7 +42,7 @@ const unknownAgents = ({ Code, Message, Nodes, Since }: AgentGroupJson): Problem
   link: linkToNodes(Nodes),
 })
 
-const reportedProblem = ({ Severity, Message, Nodes, Since }: AgentGroupJson): ProblemItem => ({
+const reportedProblem = ({ Severity, Message, Nodes, Since }: FleetProblem): ProblemItem => ({
   status: Severity === 'error' ? 'critical' : 'warning',
   title: Message,
   detail: overview.reportedBy(overview.agents(Nodes)),
@@ -53,7 +53,7 @@ const reportedProblem = ({ Severity, Message, Nodes, Since }: AgentGroupJson): P
 
 const serviceStates = { down: 'critical', degraded: 'warning', maintenance: 'maintenance' } as const
 
-const serviceProblem = ({ Name, State, Message, Check }: AffectedServiceJson): ProblemItem => ({
+const serviceProblem = ({ Name, State, Message, Check }: ServiceStatus): ProblemItem => ({
   status: serviceStates[State],
   title: Message,
   detail: Check === undefined ? '' : `${texts.service.onNode(Check.Node)}: ${Check.Output || Check.CheckID}`,

@@ -1,4 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { MemberJson } from '../../model/api/agent.js'
+import type { InstanceJson, CheckJson, ServiceSummaryJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { Empty } from '../components/loaded-data.js'
 import { Search } from '../components/search.js'
@@ -12,7 +14,7 @@ import type { Live } from '../live/live.js'
 import { visit } from '../navigation.js'
 import { datacenter, linkTo, queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
-import type { CheckJson, HealthState, InstanceJson, MemberJson, ServiceSummary } from '../types.js'
+import type { HealthState } from '../types.js'
 import { useReports } from './agent-report.js'
 import { InstanceDetails } from './instance.js'
 
@@ -155,7 +157,7 @@ function HealthSummary({ instances }: Pick<InstanceListProps, 'instances'>) {
   const count = (state: HealthState): number => states.filter(one => one === state).length
   // The servers' settings decide whether an instance with a warning is healthy.
   const filter = `Service.Service == ${JSON.stringify(instances[0]?.Service.Service)}`
-  const summary = useData<readonly ServiceSummary[]>(
+  const summary = useData<readonly ServiceSummaryJson[]>(
     count('warning') > 0 ? withQuery('/v1/internal/ui/services', { filter, dc: datacenter.value }) : undefined,
     healthStates.map(count).join(),
   )

@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/hooks'
+import type { NodeDetailsJson, InstanceJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { Rows } from '../components/rows.js'
 import { withSelectedStatus } from '../components/status-filter.js'
@@ -7,7 +8,6 @@ import { endpointOf, instanceKey, linkToInstance, matchesInstance } from '../ins
 import { useLive, type Live } from '../live/live.js'
 import { datacenter, queryParam } from '../route.js'
 import { texts } from '../texts.js'
-import type { InstanceJson, NodeDetailsJson } from '../types.js'
 
 const instancesOf = (node: NodeDetailsJson): readonly InstanceJson[] => {
   const checksOf = Map.groupBy(node.Checks, ({ ServiceID }) => ServiceID)

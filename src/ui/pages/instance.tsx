@@ -1,5 +1,8 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import type { AgentServiceJson, OverrideJson, AgentSelfJson } from '../../model/api/agent.js'
+import type { InstanceJson, NodeDetailsJson, ServiceJson, CheckJson } from '../../model/api/catalog.js'
+import type { FleetStatus } from '../../model/fleet-status.js'
 import { ApiError, read, request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
@@ -10,16 +13,6 @@ import { agentRefreshMs, useData } from '../components/use-data.js'
 import { endpointOf } from '../instances.js'
 import { visit } from '../navigation.js'
 import { texts } from '../texts.js'
-import type {
-  CheckJson,
-  InstanceJson,
-  AgentService,
-  AgentSelfJson,
-  FleetJson,
-  NodeDetailsJson,
-  OverrideJson,
-  Service,
-} from '../types.js'
 import { AgentReport, hasAgent, ProblemCount } from './agent-report.js'
 import { AdvisoryChecks, Checks, TagChecks } from './checks.js'
 import { Overrides, removesService } from './overrides.js'
@@ -38,7 +31,7 @@ interface InstanceProps {
   /** The state of its node's agent, which is the source of the details: reachable, failed or absent. */
   readonly agent: 'reachable' | 'lost' | 'none'
   /** Of the agents of all instances. */
-  readonly reports: Live<FleetJson>
+  readonly reports: Live<FleetStatus>
   /** The bar of its last 24 hours. */
   readonly history: ComponentChildren
 }
@@ -88,13 +81,13 @@ function Contents({
   reports,
 }: Pick<InstanceProps, 'instance' | 'agent' | 'reports'>) {
   const isRemoteDatacenter = datacenter.value !== ''
-  const agentService = useData<AgentService>(
+  const agentService = useData<AgentServiceJson>(
     agent === 'reachable' && !isRemoteDatacenter ? servicePath(Service.ID, Node.Node) : undefined,
     JSON.stringify(Service),
     agentRefreshMs,
   )
   // The actions outlast a failure of the agent, so that an open dialog can report it.
-  const lastKnown = useRef<AgentService | undefined>(undefined)
+  const lastKnown = useRef<AgentServiceJson | undefined>(undefined)
   if (agentService.state === 'ready') lastKnown.current = agentService.data
   const selectedCheck = queryParam('check')
   return (
@@ -138,7 +131,7 @@ function Contents({
 const servicePath = (id: string, node: string): string =>
   withQuery(`/v1/agent/service/${encodeURIComponent(id)}`, { node })
 
-function InstanceOverrides({ service, node }: { readonly service: AgentService; readonly node: string }) {
+function InstanceOverrides({ service, node }: { readonly service: AgentServiceJson; readonly node: string }) {
   const live = useData<readonly OverrideJson[]>(withQuery('/v1/agent/overrides', { node }), service)
   const all = live.state === 'ready' ? live.data : []
   return <Overrides overrides={all.filter(one => one.ServiceID === service.ID && !removesService(one))} />
@@ -152,7 +145,7 @@ function ExternalOrigin({ node }: { readonly node: string }) {
   return DeclaredAt === undefined ? <>{words.byCatalog}</> : <code>{DeclaredAt}</code>
 }
 
-function Options({ service: { Tags, Ports, Priority, Locality } }: { readonly service: Service }) {
+function Options({ service: { Tags, Ports, Priority, Locality } }: { readonly service: ServiceJson }) {
   const tags = Tags ?? []
   return (
     <>
@@ -189,7 +182,7 @@ function Options({ service: { Tags, Ports, Priority, Locality } }: { readonly se
 }
 const isContainer = (origin: string): boolean => origin.startsWith('docker:')
 
-function Origin({ service, node }: { readonly service: AgentService; readonly node: string }) {
+function Origin({ service, node }: { readonly service: AgentServiceJson; readonly node: string }) {
   const { Origin: origin, OriginAccessor: accessor } = service
   const self = useLive<AgentSelfJson>('/v1/agent/self')
   if (origin === 'api') return <>{accessor === undefined ? words.byApi : words.byApiToken(accessor)}</>
@@ -204,11 +197,11 @@ function Origin({ service, node }: { readonly service: AgentService; readonly no
 }
 
 /** The API cannot deregister conditionally, so the definition and its origin are compared immediately before. */
-const confirmDeregistration = ({ ID, Origin: origin, ContentHash }: AgentService, node: string): Confirmation => ({
+const confirmDeregistration = ({ ID, Origin: origin, ContentHash }: AgentServiceJson, node: string): Confirmation => ({
   title: words.deregisterConfirm(ID, node),
   detail: <p>{words.deregisterDetail}</p>,
   work: async () => {
-    const now = await read<AgentService>(servicePath(ID, node))
+    const now = await read<AgentServiceJson>(servicePath(ID, node))
     if (now.Origin !== origin || now.ContentHash !== ContentHash)
       throw new ApiError(words.changedSince, 409, texts.draft.reviewHint)
     await request('PUT', withQuery(`/v1/agent/service/deregister/${encodeURIComponent(ID)}`, { node }))
@@ -221,7 +214,7 @@ function Actions({
   node,
   checks,
 }: {
-  readonly service: AgentService
+  readonly service: AgentServiceJson
   readonly node: string
   readonly checks: readonly CheckJson[]
 }) {

@@ -1,25 +1,14 @@
 import type { ComponentChildren } from 'preact'
+import type { MemberJson, AgentSelfJson } from '../../model/api/agent.js'
+import type { NodeCoordinateJson } from '../../model/api/catalog.js'
+import type { ServerHealthJson } from '../../model/api/operator.js'
 import { linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { isOutage } from '../live/outage.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
-import type { MemberJson, AgentSelfJson } from '../types.js'
 
 const { members: words } = texts
-
-/** An entry of `/v1/operator/autopilot/health`. */
-export interface ServerHealthJson {
-  readonly Name: string
-  readonly Leader: boolean
-  readonly LastTerm: number
-  readonly LastIndex: number
-}
-
-interface NodeCoordinate {
-  readonly Node: string
-  readonly Coord: { readonly Vec: readonly number[]; readonly Height: number; readonly Adjustment: number }
-}
 
 interface MembersProps {
   readonly members: readonly MemberJson[]
@@ -40,7 +29,7 @@ const isServer = ({ Tags }: MemberJson): boolean => Tags.role === 'consul'
 /** The cluster's agents, servers first. */
 export function Members({ members, leader, servers, isWan = false }: MembersProps) {
   const self = useLive<AgentSelfJson>('/v1/agent/self')
-  const coordinates = useLive<readonly NodeCoordinate[]>(isWan ? undefined : '/v1/coordinate/nodes')
+  const coordinates = useLive<readonly NodeCoordinateJson[]>(isWan ? undefined : '/v1/coordinate/nodes')
   const selfConfig = self.state === 'ready' ? self.data.Config : undefined
   const byName = new Map(coordinates.state === 'ready' ? coordinates.data.map(one => [one.Node, one]) : [])
   const localCoordinate = selfConfig && byName.get(selfConfig.NodeName)
@@ -121,7 +110,7 @@ function Row({ member, selfConfig, isLeader, isWan, children }: RowProps) {
 }
 
 /** Formats the estimated round trip time between two nodes. Coordinates are in seconds. */
-function milliseconds({ Coord: a }: NodeCoordinate, { Coord: b }: NodeCoordinate): string {
+function milliseconds({ Coord: a }: NodeCoordinateJson, { Coord: b }: NodeCoordinateJson): string {
   const distance = Math.hypot(...a.Vec.map((one, at) => one - (b.Vec[at] ?? 0))) + a.Height + b.Height
   const adjusted = distance + a.Adjustment + b.Adjustment
   return `${((adjusted > 0 ? adjusted : distance) * 1000).toFixed(1)} ms`

@@ -1,5 +1,6 @@
+import type { FleetStatus } from '../../model/fleet-status.js'
 import { texts } from '../texts.js'
-import type { FleetJson, HealthState } from '../types.js'
+import type { HealthState } from '../types.js'
 
 /** Something that the overview reports about a node, and that the node's checks do not show. */
 export interface NodeProblem {
@@ -8,7 +9,11 @@ export interface NodeProblem {
 }
 
 /** Returns the problems of each node that has some, critical ones first. */
-export function problemsByNode({ Servers, Agents, Problems }: FleetJson): ReadonlyMap<string, readonly NodeProblem[]> {
+export function problemsByNode({
+  Servers,
+  Agents,
+  Problems,
+}: FleetStatus): ReadonlyMap<string, readonly NodeProblem[]> {
   const byNode = new Map<string, NodeProblem[]>()
   const add = (nodes: readonly string[], problem: NodeProblem): void => {
     for (const node of nodes) byNode.set(node, [...(byNode.get(node) ?? []), problem])
@@ -27,5 +32,5 @@ export function problemsByNode({ Servers, Agents, Problems }: FleetJson): Readon
 }
 
 /** Returns the nodes whose problems the token may not read. */
-export const deniedNodes = ({ Agents }: FleetJson): ReadonlySet<string> =>
+export const deniedNodes = ({ Agents }: FleetStatus): ReadonlySet<string> =>
   new Set(Agents.Unknown.flatMap(({ Code, Nodes }) => (Code === 'denied' ? Nodes : [])))

@@ -1,3 +1,5 @@
+import type { AgentSelfJson } from '../../model/api/agent.js'
+import type { NodeDetailsJson, NodeHeadJson, CheckJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { linkToInstance } from '../instances.js'
 import { queryParam, datacenter } from '../route.js'
@@ -6,7 +8,6 @@ import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { CheckJson, AgentSelfJson, Node, NodeDetailsJson } from '../types.js'
 import { AgentReport, hasAgent, useReports } from './agent-report.js'
 import { Changes } from './changes.js'
 import { AdvisoryChecks, Checks } from './checks.js'
@@ -20,7 +21,7 @@ export function NodePage({ name }: { readonly name: string }) {
   )
   const self = useLive<AgentSelfJson>('/v1/agent/self')
   const isOwn = self.state === 'ready' && self.data.Config.NodeName === name && datacenter.value === ''
-  const domain = self.state === 'ready' ? self.data.DebugConfig.DNSDomain.replace(/\.$/, '') : undefined
+  const domain = self.state === 'ready' ? self.data.DebugConfig?.DNSDomain?.replace(/\.$/, '') : undefined
   const datacenterLabel = datacenter.value === '' ? '' : `${datacenter.value}.`
   const gone = (
     <Empty title={words.gone(name)}>
@@ -68,7 +69,7 @@ function NodeServices({
   node,
   Services,
   Checks: checks,
-}: Pick<NodeDetailsJson, 'Services' | 'Checks'> & { readonly node: Node }) {
+}: Pick<NodeDetailsJson, 'Services' | 'Checks'> & { readonly node: NodeHeadJson }) {
   return (
     <section aria-labelledby="services">
       <h2 id="services">{words.runs}</h2>

@@ -1,4 +1,7 @@
 import { useMemo } from 'preact/hooks'
+import type { MemberJson } from '../../model/api/agent.js'
+import type { NodeDetailsJson } from '../../model/api/catalog.js'
+import type { FleetStatus } from '../../model/fleet-status.js'
 import { withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
@@ -7,7 +10,7 @@ import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
 import { HealthBar, healthStates, stateOf, StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { FleetJson, HealthState, MemberJson, NodeDetailsJson } from '../types.js'
+import type { HealthState } from '../types.js'
 import { useReports } from './agent-report.js'
 import { Members } from './members.js'
 import { deniedNodes, problemsByNode, type NodeProblem } from './node-problems.js'
@@ -42,7 +45,7 @@ export function Nodes() {
 interface NodeListProps {
   readonly all: readonly NodeDetailsJson[]
   readonly of: Live<unknown>
-  readonly reports: Live<FleetJson>
+  readonly reports: Live<FleetStatus>
 }
 
 function NodeList({ all, of, reports }: NodeListProps) {
@@ -82,14 +85,14 @@ function NodeList({ all, of, reports }: NodeListProps) {
 }
 
 /** Returns why a node may have problems that its row does not show. */
-function caveatOf(reports: Live<FleetJson>): string | undefined {
+function caveatOf(reports: Live<FleetStatus>): string | undefined {
   if (reports.state === 'loading') return words.problemsLoading
   if (reports.state === 'refused') return words.problemsUnavailable(reports.message)
   if (deniedNodes(reports.data).size > 0) return words.someProblemsDenied
   return reports.data.Truncated ? words.problemsTruncated : undefined
 }
 
-function sortedRows(nodes: readonly NodeDetailsJson[], fleet: FleetJson | undefined): readonly NodeRow[] {
+function sortedRows(nodes: readonly NodeDetailsJson[], fleet: FleetStatus | undefined): readonly NodeRow[] {
   const byNode = fleet && problemsByNode(fleet)
   const denied = fleet && deniedNodes(fleet)
   const rows = nodes.map(node => {

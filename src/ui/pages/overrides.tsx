@@ -1,8 +1,8 @@
+import type { OverrideJson } from '../../model/api/agent.js'
 import { useLive } from '../live/live.js'
 import { clockText } from '../components/time.js'
 import { datacenter } from '../route.js'
 import { texts } from '../texts.js'
-import type { OverrideJson } from '../types.js'
 
 const maxListed = 3
 

@@ -1,4 +1,9 @@
 import { useState } from 'preact/hooks'
+import type { MemberJson, AgentProblemJson, AgentSelfJson } from '../../model/api/agent.js'
+import type { CheckJson, CountsJson, ServiceSummaryJson } from '../../model/api/catalog.js'
+import type { AgentConfigJson } from '../../model/api/config.js'
+import type { AutopilotHealthJson } from '../../model/api/operator.js'
+import type { FleetStatus } from '../../model/fleet-status.js'
 import { withQuery } from '../api.js'
 import { datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
@@ -6,16 +11,7 @@ import { isOutage } from '../live/outage.js'
 import { LoadedData } from '../components/loaded-data.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type {
-  AgentProblem,
-  CheckJson,
-  AgentConfigJson,
-  AgentSelfJson,
-  FleetJson,
-  MemberJson,
-  ServiceSummary,
-} from '../types.js'
-import { Members, type ServerHealthJson } from './members.js'
+import { Members } from './members.js'
 import { Problems, problemsOf, type ProblemItem } from './problems.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
 import { fleetProblems } from './fleet-problems.js'
@@ -26,26 +22,15 @@ const { overview } = texts
 const maxRows = 50
 const refreshMs = 3000
 
-/** `/v1/operator/autopilot/health` */
-interface ClusterHealth {
-  readonly Servers: readonly ServerHealthJson[]
-}
-
-/** `/v1/internal/ui/counts` */
-interface Totals {
-  readonly Nodes: number
-  readonly Checks: number
-}
-
 /** Shows the status of the fleet, its problems, counts and members. */
 export function Overview() {
   const inDatacenter = { dc: datacenter.value }
   const isRemoteDatacenter = datacenter.value !== ''
-  const fleet = useData<FleetJson>(withQuery('/v1/status/fleet', inDatacenter), '', refreshMs)
+  const fleet = useData<FleetStatus>(withQuery('/v1/status/fleet', inDatacenter), '', refreshMs)
   const members = useLive<readonly MemberJson[]>(isRemoteDatacenter ? '/v1/agent/members?wan=1' : '/v1/agent/members')
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
   const config = useLive<AgentConfigJson>(isRemoteDatacenter ? undefined : '/v1/agent/config')
-  const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
+  const health = useLive<AutopilotHealthJson>(withQuery('/v1/operator/autopilot/health', inDatacenter))
   const servers = health.state === 'ready' ? health.data.Servers : []
   const { LastTerm = 0, LastIndex = 0 } = servers.find(({ Leader }) => Leader) ?? {}
   const isInDatacenter = ({ Tags }: MemberJson): boolean => !isRemoteDatacenter || Tags.dc === datacenter.value
@@ -83,11 +68,11 @@ export function Overview() {
   )
 }
 
-function NeedsAttention({ fleet, hasLeader }: { readonly fleet: Live<FleetJson>; readonly hasLeader: boolean }) {
+function NeedsAttention({ fleet, hasLeader }: { readonly fleet: Live<FleetStatus>; readonly hasLeader: boolean }) {
   const [limit, setLimit] = useState(maxRows)
   const critical = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/critical', { dc: datacenter.value }))
   const warning = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/warning', { dc: datacenter.value }))
-  const own = useLive<readonly AgentProblem[]>(datacenter.value === '' ? '/v1/agent/problems' : undefined)
+  const own = useLive<readonly AgentProblemJson[]>(datacenter.value === '' ? '/v1/agent/problems' : undefined)
   const self = useLive<AgentSelfJson>('/v1/agent/self')
   const denials = useSyncDenials()
   const ownNode = own.state === 'ready' && self.state === 'ready' ? self.data.Config.NodeName : undefined
@@ -148,12 +133,14 @@ function NoProblems({ isPartial }: { readonly isPartial: boolean }) {
 }
 
 function Counts({ config }: { readonly config: AgentConfigJson | undefined }) {
-  const totals = useLive<Totals>(withQuery('/v1/internal/ui/counts', { dc: datacenter.value }))
-  const services = useLive<readonly ServiceSummary[]>(withQuery('/v1/internal/ui/services', { dc: datacenter.value }))
+  const totals = useLive<CountsJson>(withQuery('/v1/internal/ui/counts', { dc: datacenter.value }))
+  const services = useLive<readonly ServiceSummaryJson[]>(
+    withQuery('/v1/internal/ui/services', { dc: datacenter.value }),
+  )
   if (services.state !== 'ready') return null
   const all = services.data
   if (all.length === 0 && services.filtered === true) return null
-  const sum = (of: (service: ServiceSummary) => number): number => all.reduce((before, one) => before + of(one), 0)
+  const sum = (of: (service: ServiceSummaryJson) => number): number => all.reduce((before, one) => before + of(one), 0)
   const counts = [
     [overview.services, all.length, linkTo(['services'])],
     [overview.instances, sum(one => one.InstanceCount), linkTo(['services'])],

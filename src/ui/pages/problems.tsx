@@ -1,13 +1,14 @@
+import type { AgentProblemJson } from '../../model/api/agent.js'
+import type { CheckJson } from '../../model/api/catalog.js'
 import { linkTo } from '../route.js'
 import { healthStates, stateOf, StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
-import type { AgentProblem, CheckJson, HealthState } from '../types.js'
 
 const { overview } = texts
 
 export interface ProblemItem {
-  readonly status: HealthState
+  readonly status: string
   readonly title: string
   readonly detail: string
   /** A problem that has one is shown in full. */
@@ -19,7 +20,7 @@ export interface ProblemItem {
 /** The datacenter state loaded so far. */
 export interface ProblemSources {
   readonly hasLeader: boolean
-  readonly ofAgent: readonly AgentProblem[]
+  readonly ofAgent: readonly AgentProblemJson[]
   readonly ofFleet: readonly ProblemItem[]
   readonly checks: readonly CheckJson[]
 }
@@ -33,7 +34,8 @@ export function problemsOf({ hasLeader, ofAgent, ofFleet, checks }: ProblemSourc
     ...ofFleet,
     ...checks.map(checkProblem),
   ]
-  return all.toSorted((a, b) => healthStates.indexOf(a.status) - healthStates.indexOf(b.status))
+  const rank = ({ status }: ProblemItem): number => healthStates.findIndex(state => state === status)
+  return all.toSorted((a, b) => rank(a) - rank(b))
 }
 
 /** Each problem links to its details. */
@@ -94,7 +96,7 @@ function checkProblem({
   }
 }
 
-function agentProblem(problem: AgentProblem): ProblemItem {
+function agentProblem(problem: AgentProblemJson): ProblemItem {
   const { Code, Severity, Subject, Cause, Remedy, Since } = problem
   return {
     status: Severity === 'error' ? 'critical' : 'warning',
@@ -106,7 +108,7 @@ function agentProblem(problem: AgentProblem): ProblemItem {
   }
 }
 
-function detailsOf({ Code, Subject, File: file, Line: line }: AgentProblem): string {
+function detailsOf({ Code, Subject, File: file, Line: line }: AgentProblemJson): string {
   if (Code === 'dns-serving-critical')
     return linkTo(Subject.includes('.service.') ? ['services'] : ['services', Subject])
   if (/^(config|declared)-/.test(Code)) return linkTo(['files'], { file, line: line?.toString() })

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import type { PreparedQueryJson, QueryResultJson } from '../../model/api/data.js'
 import { read, withQuery } from '../api.js'
 import { endpointOf, instanceKey, linkToInstance } from '../instances.js'
 import { datacenter } from '../route.js'
@@ -8,33 +9,12 @@ import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { ServerOrigin } from '../components/origin.js'
 import { texts } from '../texts.js'
-import type { InstanceJson } from '../types.js'
 
 const { queries: words } = texts
 
-interface Query {
-  readonly ID: string
-  readonly Name: string
-  readonly Template: { readonly Type: string }
-  readonly Service: {
-    readonly Service: string
-    readonly OnlyPassing: boolean
-    readonly Failover: {
-      readonly Datacenters: readonly string[] | null
-      readonly Targets?: readonly { readonly Datacenter: string }[]
-    }
-  }
-}
-
-interface Result {
-  readonly Datacenter: string
-  readonly Failovers: number
-  readonly Nodes: readonly InstanceJson[]
-}
-
 /** Lists prepared queries and runs them on request. */
 export function Queries() {
-  const live = useLive<readonly Query[]>(withQuery('/v1/query', { dc: datacenter.value }))
+  const live = useLive<readonly PreparedQueryJson[]>(withQuery('/v1/query', { dc: datacenter.value }))
   const origins = useOrigins('query')
   return (
     <>
@@ -54,14 +34,16 @@ export function Queries() {
   )
 }
 
-function QueryItem({ query, origin }: { readonly query: Query; readonly origin: string | undefined }) {
+function QueryItem({ query, origin }: { readonly query: PreparedQueryJson; readonly origin: string | undefined }) {
   const { ID, Name, Template, Service } = query
   const { isBusy, failure, run } = useAction()
-  const [result, setResult] = useState<Result>()
+  const [result, setResult] = useState<QueryResultJson>()
   const failoverTargets =
     Service.Failover.Targets?.map(({ Datacenter }) => Datacenter) ?? Service.Failover.Datacenters ?? []
   const execute = async (): Promise<void> => {
-    setResult(await read<Result>(withQuery(`/v1/query/${encodeURIComponent(ID)}/execute`, { dc: datacenter.value })))
+    setResult(
+      await read<QueryResultJson>(withQuery(`/v1/query/${encodeURIComponent(ID)}/execute`, { dc: datacenter.value })),
+    )
   }
   return (
     <>

@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/hooks'
+import type { ServiceSummaryJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { setQueryParam, queryParam, datacenter, linkTo } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
@@ -8,7 +9,7 @@ import { matches, Search } from '../components/search.js'
 import { StatusFilter } from '../components/status-filter.js'
 import { HealthBar, healthStates, StatusMark } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { HealthState, ServiceSummary } from '../types.js'
+import type { HealthState } from '../types.js'
 import { InstanceResults, useInstanceSearch } from './instance-results.js'
 import { Overrides, useOwnOverrides } from './overrides.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
@@ -18,16 +19,16 @@ const { services: words } = texts
 const fields = { critical: 'Critical', warning: 'Warning', maintenance: 'Maintenance', passing: 'Passing' } as const
 
 /** Whether a service has an instance in this state, or for `passing`, only such instances. */
-function hasState({ Instances: counts }: ServiceSummary, state: HealthState): boolean {
+function hasState({ Instances: counts }: ServiceSummaryJson, state: HealthState): boolean {
   return state === 'passing' ? counts.Critical + counts.Warning + counts.Maintenance === 0 : counts[fields[state]] > 0
 }
 
-const statusOf = (service: ServiceSummary): HealthState =>
+const statusOf = (service: ServiceSummaryJson): HealthState =>
   healthStates.find(state => hasState(service, state)) ?? 'passing'
 
 /** All services, failing ones first. */
 export function Services() {
-  const live = useLive<readonly ServiceSummary[]>(
+  const live = useLive<readonly ServiceSummaryJson[]>(
     withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: queryParam('filter') }),
   )
   const denials = useSyncDenials()
@@ -66,7 +67,7 @@ function Expression() {
   )
 }
 
-function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; readonly of: Live<unknown> }) {
+function ServiceList({ all, of }: { readonly all: readonly ServiceSummaryJson[]; readonly of: Live<unknown> }) {
   const search = queryParam('q')
   const status = queryParam('status')
   const sorted = useMemo(() => all.toSorted(bySeverity), [all])
@@ -111,10 +112,10 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
   )
 }
 
-const matchesService = (search: string, { Name, Tags, ExternalSources }: ServiceSummary): boolean =>
+const matchesService = (search: string, { Name, Tags, ExternalSources }: ServiceSummaryJson): boolean =>
   matches(search, Name, ...Tags, ...ExternalSources)
 
-const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
+const bySeverity = (a: ServiceSummaryJson, b: ServiceSummaryJson): number =>
   healthStates.indexOf(statusOf(a)) - healthStates.indexOf(statusOf(b))
   || Number(b.Instances.Healthy === 0) - Number(a.Instances.Healthy === 0)
   || (a.Name < b.Name ? -1 : 1)
@@ -122,7 +123,7 @@ const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
 /** Maximum tags per row; the service page shows all of them. */
 const maxTags = 6
 
-function Row({ service }: { readonly service: ServiceSummary }) {
+function Row({ service }: { readonly service: ServiceSummaryJson }) {
   const { Name, Tags, ExternalSources, InstanceCount, Instances } = service
   return (
     <a class="row service" href={linkTo(['services', Name])} data-row>

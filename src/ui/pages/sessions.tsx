@@ -1,3 +1,4 @@
+import type { SessionDetailsJson } from '../../model/api/data.js'
 import { ApiError, read, request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
@@ -6,7 +7,6 @@ import { LoadedList } from '../components/loaded-data.js'
 import { matches, Search } from '../components/search.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
-import type { SessionJson } from '../types.js'
 
 const { sessions: words } = texts
 
@@ -14,7 +14,7 @@ const listPath = (dc: string): string => withQuery('/v1/internal/ui/sessions', {
 
 /** Lists sessions and the locks that they hold. */
 export function Sessions() {
-  const live = useLive<readonly SessionJson[]>(listPath(datacenter.value))
+  const live = useLive<readonly SessionDetailsJson[]>(listPath(datacenter.value))
   return (
     <>
       <h1>{words.title}</h1>
@@ -35,7 +35,10 @@ export function Sessions() {
 }
 
 /** The API cannot end a session conditionally, so its keys are compared immediately before. */
-const confirmEnd = ({ ID, Name, Behavior, Keys }: Omit<SessionJson, 'Node' | 'TTL'>, dc: string): Confirmation => ({
+const confirmEnd = (
+  { ID, Name, Behavior, Keys }: Pick<SessionDetailsJson, 'ID' | 'Name' | 'Behavior' | 'Keys'>,
+  dc: string,
+): Confirmation => ({
   title: words.endConfirm(Name === '' ? ID : Name),
   detail: (
     <>
@@ -44,13 +47,13 @@ const confirmEnd = ({ ID, Name, Behavior, Keys }: Omit<SessionJson, 'Node' | 'TT
     </>
   ),
   work: async () => {
-    const now = (await read<readonly SessionJson[]>(listPath(dc))).find(session => session.ID === ID)
+    const now = (await read<readonly SessionDetailsJson[]>(listPath(dc))).find(session => session.ID === ID)
     if (now?.Keys.some(key => !Keys.includes(key))) throw new ApiError(words.hasMoreKeys, 409, texts.draft.reviewHint)
     await request('PUT', withQuery(`/v1/session/destroy/${ID}`, { dc }))
   },
 })
 
-function SessionTable({ sessions }: { readonly sessions: readonly SessionJson[] }) {
+function SessionTable({ sessions }: { readonly sessions: readonly SessionDetailsJson[] }) {
   return (
     <Table
       label={words.title}

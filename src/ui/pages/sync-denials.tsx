@@ -1,8 +1,8 @@
+import type { SyncStateJson } from '../../model/api/agent.js'
 import { datacenter } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Copyable } from '../components/copy.js'
 import { texts } from '../texts.js'
-import type { SyncStateJson } from '../types.js'
 
 const maxListed = 10
 

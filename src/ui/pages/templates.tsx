@@ -1,3 +1,4 @@
+import type { TemplateJson } from '../../model/api/agent.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
@@ -6,25 +7,12 @@ import { texts } from '../texts.js'
 
 const { templates: words } = texts
 
-interface Template {
-  readonly Destination: string
-  readonly Origin: string
-  readonly State: keyof typeof marks
-  readonly LastRender: string | null
-  readonly LastError: { readonly At: string; readonly Message: string } | null
-  readonly WaitingFor: readonly string[]
-  readonly FilteredByACLs: readonly string[]
-  readonly CommandPending: boolean
-  readonly LastCommand: { readonly At: string; readonly Error: string; readonly Output: string } | null
-  readonly Redacted: boolean
-}
-
 const marks = { failed: 'critical', waiting: 'warning', loading: 'warning', ok: 'passing' } as const
-const rank = ({ State }: Template): number => Object.keys(marks).indexOf(State)
+const rank = ({ State }: TemplateJson): number => Object.keys(marks).indexOf(State)
 
 /** Lists this agent's templates, those that need attention first. */
 export function Templates() {
-  const live = useLive<readonly Template[]>('/v1/agent/templates')
+  const live = useLive<readonly TemplateJson[]>('/v1/agent/templates')
   return (
     <>
       <h1>{words.title}</h1>
@@ -45,7 +33,7 @@ export function Templates() {
   )
 }
 
-function TemplateItem({ template }: { readonly template: Template }) {
+function TemplateItem({ template }: { readonly template: TemplateJson }) {
   const { State, LastRender, LastError, LastCommand, WaitingFor } = template
   return (
     <>

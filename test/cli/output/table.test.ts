@@ -1,8 +1,9 @@
 import t from 'tap'
-import { age, type CheckRow } from '../../../src/cli/services/check-lines.js'
+import { age } from '../../../src/cli/services/check-lines.js'
 import { serviceStatusOf } from '../../../src/cli/services/list.js'
 import { renderText } from '../../../src/cli/output/style.js'
 import { statusLayout, table } from '../../../src/cli/output/table.js'
+import type { CheckJson } from '../../../src/model/api/catalog.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { commandLine } from '../../support/command-line.js'
 
@@ -139,7 +140,7 @@ t.test('the age of a check status is formatted with its two largest time units',
 })
 
 t.test("services list takes a service's status and reason from maintenance, else from its worst check", async t => {
-  const check = (id: string, Status: string, Output: string, more: Partial<CheckRow> = {}): CheckRow => ({
+  const check = (id: string, Status: string, Output: string, more: Partial<CheckJson> = {}): CheckJson => ({
     Node: 'n1',
     CheckID: id,
     Name: `the ${id}`,
@@ -148,10 +149,18 @@ t.test("services list takes a service's status and reason from maintenance, else
     Output,
     ServiceID: 'web',
     ServiceName: 'web',
+    ServiceTags: [],
+    Type: '',
+    Interval: '',
+    Timeout: '',
+    ExposedPort: 0,
+    Definition: {},
+    CreateIndex: 0,
+    ModifyIndex: 0,
     ...more,
   })
   const mark = check('_service_maintenance:web', 'critical', '', { Notes: 'moves to\nanother rack' })
-  const cases: readonly (readonly [string, readonly CheckRow[], string, string])[] = [
+  const cases: readonly (readonly [string, readonly CheckJson[], string, string])[] = [
     ['no checks', [], 'passing', ''],
     ['all checks passing', [check('a', 'passing', 'ok')], 'passing', ''],
     ['another service', [check('a', 'critical', 'no', { ServiceID: 'db' })], 'passing', ''],

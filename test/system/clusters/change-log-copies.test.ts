@@ -1,9 +1,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import type { ChangeReport } from '../../../src/cli/changes/report.js'
 import { createRpcClient } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import type { ChangeLogJson } from '../../../src/model/api/changes.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
 import { until } from '../../support/until.js'
@@ -34,7 +34,7 @@ t.test('the change log outlives the servers that recorded it', async t => {
     await server.put('/v1/catalog/register', JSON.stringify({ Node: `on-${server.name}`, Address: '10.0.0.1' }))
   const holders = (suffix = '') => names.map(name => running().filter(one => textOf(one, suffix).includes(name)).length)
   const copied = () => until('each entry is on two servers', () => holders().every(count => count === 2))
-  const changes = async () => (await s3.get<ChangeReport>('/v1/changes?limit=1000')).Changes
+  const changes = async () => (await s3.get<ChangeLogJson>('/v1/changes?limit=1000')).Changes
   const listed = async () => (await changes()).flatMap(({ Node = '' }) => (names.includes(Node) ? Node : []))
   await copied()
   names.push('appended')

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import type { ChangeReport } from '../../../src/cli/changes/report.js'
+import type { ChangeLogJson } from '../../../src/model/api/changes.js'
 import { startAgent } from '../../support/agent-process.js'
 import type { ClusterAgent } from '../../support/cluster-agent.js'
 import { newCluster } from '../../support/cluster.js'
@@ -151,7 +151,7 @@ t.test("a single server's changes are the cluster's history only if the cluster 
     await second.start()
     await cluster.waitForMembers({ s1: 'alive', s2: 'alive' })
     const { Changes } = await until('both servers respond', async () => {
-      const report = await first.get<ChangeReport>('/v1/changes?service=web')
+      const report = await first.get<ChangeLogJson>('/v1/changes?service=web')
       return report.Unresponsive.length === 0 && report
     })
     t.strictSame(
@@ -178,7 +178,7 @@ t.test('a nearly full disk stops the change log, but no write', async t => {
   fs.rmSync(path.join(directory, 'other'))
   await until('the problem is gone', async () => !(await hasProblem()))
   await register('recorded')
-  const { Changes } = (await (await agent.api('/v1/changes')).json()) as ChangeReport
+  const { Changes } = (await (await agent.api('/v1/changes')).json()) as ChangeLogJson
   t.match(
     [Changes[0], Changes.at(-1)],
     [{ Kind: 'gap', Reason: /could not be recorded: the disk is nearly full/ }, { Service: 'recorded' }],

@@ -1,5 +1,5 @@
 // Compares the change log with what the observers of a round have seen.
-import type { ChangeReport, ChangeRow } from '../../../src/cli/changes/report.js'
+import type { ChangeJson, ChangeLogJson } from '../../../src/model/api/changes.js'
 import { until } from '../../support/until.js'
 import type { Deployment } from './deployment.js'
 import { clients, servers } from './expectations.js'
@@ -22,25 +22,25 @@ const causes: Readonly<Record<'out' | 'back', Readonly<Record<string, RegExp>>>>
 }
 
 /** To the observers, a node is not in DNS while the answers have its old address. */
-const typeOf = ({ Kind, Action, Message }: ChangeRow): string =>
+const typeOf = ({ Kind, Action, Message }: ChangeJson): string =>
   Kind === 'node' && Message.startsWith('changed address ') ? 'node readdressed' : `${Kind} ${Action}`
 
-const idOf = ({ Time, Server, Kind, Subject, Action }: ChangeRow) => [Time, Server, Kind, Subject, Action].join()
+const idOf = ({ Time, Server, Kind, Subject, Action }: ChangeJson) => [Time, Server, Kind, Subject, Action].join()
 
-export function addedChanges(before: readonly ChangeRow[], after: readonly ChangeRow[]): readonly ChangeRow[] {
+export function addedChanges(before: readonly ChangeJson[], after: readonly ChangeJson[]): readonly ChangeJson[] {
   const known = new Set(before.map(idOf))
   return after.filter(change => !known.has(idOf(change)))
 }
 
 /** The whole log, once every server responds. */
-export const readChanges = (deployment: Deployment): Promise<readonly ChangeRow[]> =>
+export const readChanges = (deployment: Deployment): Promise<readonly ChangeJson[]> =>
   until('all servers return their changes', async () => {
-    const report = await deployment.request<ChangeReport>('s1', 'GET', '/v1/changes?limit=10000')
+    const report = await deployment.request<ChangeLogJson>('s1', 'GET', '/v1/changes?limit=10000')
     return report.Unresponsive.length === 0 && report.Changes
   })
 
 /** The observers change the address of this node twice a second. */
-const addressChanges = (changes: readonly ChangeRow[]): number =>
+const addressChanges = (changes: readonly ChangeJson[]): number =>
   changes.reduce(
     (sum, { Node, Kind, Skipped = 0 }) => (Node === 'clock' && Kind === 'node' ? sum + 1 + Skipped : sum),
     0,
@@ -48,8 +48,8 @@ const addressChanges = (changes: readonly ChangeRow[]): number =>
 
 export function changeViolations(
   round: Round,
-  before: readonly ChangeRow[],
-  after: readonly ChangeRow[],
+  before: readonly ChangeJson[],
+  after: readonly ChangeJson[],
 ): readonly string[] {
   const changes = addedChanges(before, after)
   const hasGap = changes.some(({ Kind }) => Kind === 'gap')

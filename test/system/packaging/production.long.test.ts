@@ -1,7 +1,7 @@
 import assert from 'node:assert'
 import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
-import type { ChangeReport } from '../../../src/cli/changes/report.js'
+import type { ChangeReport } from '../../../src/cli/config/changes.js'
 import { until } from '../../support/until.js'
 import { runOnMachines, typedLines } from './chapter.js'
 import type { FleetMachine } from './machine.js'

@@ -1,11 +1,11 @@
 import { errorMessage, MusterError } from '../../../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../../lib/process/flags.js'
+import type { TokenJson } from '../../../model/api/acl.js'
 import { provisionAgentTokens } from '../agent-tokens.js'
 import { putObject } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { objectFlags, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { ApiToken } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
@@ -31,7 +31,7 @@ export const command: CliCommand = {
       const secret = file === undefined ? '' : await readSecret(file === '-' ? file : `@${file}`, io)
       const client = await ApiClient.connect(flags, io)
       const body = secret === '' ? undefined : { BootstrapSecret: secret }
-      const token = await putObject<ApiToken>(client, '/v1/acl/bootstrap', body)
+      const token = await putObject<TokenJson>(client, '/v1/acl/bootstrap', body)
       printObjects(io, flags, token, tokenLines)
       if (flagIsSet(flags, 'no-agent-tokens')) return
       // Avoid printing the secret again if it is in a file.

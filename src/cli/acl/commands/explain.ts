@@ -1,5 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
+import type { PermissionDecisionJson } from '../../../model/api/acl.js'
 import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, selectorFlag } from '../flags.js'
@@ -7,23 +8,6 @@ import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { describeBinding } from '../../../model/acl/node-binding.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
-
-/** The response of `/v1/acl/explain`. */
-interface ExplainResponse {
-  readonly Resource: string
-  readonly Segment: string
-  readonly Access: string
-  readonly Allow: boolean
-  readonly AccessorID: string
-  readonly Description: string
-  readonly Policy?: string
-  readonly Rule?: string
-  readonly DefaultPolicy?: string
-  readonly GrantedBy: string
-  /** Set if the token's binding denies the access. */
-  readonly BoundNode?: string
-  readonly BoundDatacenter?: string
-}
 
 export const command: CliCommand = {
   usage: 'acl explain [options] RESOURCE[:NAME] read|list|write',
@@ -57,7 +41,12 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const idPrefix = flagValue(flags, 'accessor')
       const accessor = idPrefix === undefined ? undefined : await resolveId(client, 'token', idPrefix)
-      const result = await client.get<ExplainResponse>('/v1/acl/explain', { resource, segment, access, accessor })
+      const result = await client.get<PermissionDecisionJson>('/v1/acl/explain', {
+        resource,
+        segment,
+        access,
+        accessor,
+      })
       isAllowed = result.Allow
       if (isJson) printJson(io, result)
       else
@@ -71,7 +60,7 @@ export const command: CliCommand = {
   },
 }
 
-function explanation(result: ExplainResponse): readonly string[] {
+function explanation(result: PermissionDecisionJson): readonly string[] {
   const name = result.Segment === '' ? '' : ` on ${JSON.stringify(result.Segment)}`
   const description = result.Description === '' ? '' : ` (${result.Description})`
   return [
@@ -81,7 +70,7 @@ function explanation(result: ExplainResponse): readonly string[] {
   ]
 }
 
-function reasonLines(result: ExplainResponse): readonly string[] {
+function reasonLines(result: PermissionDecisionJson): readonly string[] {
   const { BoundNode: node, BoundDatacenter: datacenter = '' } = result
   if (node !== undefined) return [`  it ${describeBinding({ node, datacenter })}, so no rule can allow this`]
   // Of two rules for the same name, the one that denies takes precedence.

@@ -4,9 +4,9 @@ import { decodeText } from '../../../lib/text/decode-text.js'
 import { replaceSecretFile } from '../../../lib/fs/durable-files.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
+import type { TokenJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import type { ApiToken } from '../objects.js'
 import { ApiClient, unexpected } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import type { Io } from '../../output/io.js'
@@ -40,7 +40,7 @@ export const command: CliCommand = {
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
       const response = await client.request('POST', '/v1/acl/login', {}, body)
       if (response.status !== 200) throw unexpected(response)
-      const { SecretID } = JSON.parse(response.body) as ApiToken
+      const { SecretID } = JSON.parse(response.body) as TokenJson
       await replaceSecretFile(path.resolve(io.cwd, sink), SecretID).catch((error: unknown) => {
         throw aclCommandError(`Cannot write ${sink}: ${errorMessage(error)}`, 'choose another -token-sink-file')
       })

@@ -1,6 +1,7 @@
 import { anonymousAccessor } from '../../../model/acl/access.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { printable } from '../../../lib/text/printable.js'
+import type { DenialReportJson, TokenDenialsJson } from '../../../model/api/acl.js'
 import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, selectorFlag } from '../flags.js'
@@ -8,26 +9,6 @@ import { formatGoTime } from '../format-fields.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
-
-interface Permission {
-  readonly Resource: string
-  readonly Segment?: string
-  readonly Access: string
-}
-
-interface TokenDenials {
-  readonly AccessorID: string
-  readonly Description: string
-  readonly Refused: readonly (Permission & { readonly Count: number; readonly LastTime: string })[]
-  readonly Rules: string
-  readonly Denied: readonly (Permission & { readonly Policy: string; readonly Rule: string })[]
-}
-
-/** Denials across the datacenter. `Unanswered` lists the servers that did not respond. */
-interface DenialReport {
-  readonly Tokens: readonly TokenDenials[]
-  readonly Unanswered: readonly string[]
-}
 
 export const command: CliCommand = {
   usage: 'acl missing [options]',
@@ -52,13 +33,13 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const idPrefix = flagValue(flags, 'accessor')
       const accessor = idPrefix === undefined ? undefined : await resolveId(client, 'token', idPrefix)
-      const report = await client.get<DenialReport>('/v1/acl/missing', { accessor })
+      const report = await client.get<DenialReportJson>('/v1/acl/missing', { accessor })
       if (isJson) printJson(io, report)
       else io.out(`${textOf(report)}\n`)
     }),
 }
 
-function textOf({ Tokens: tokens, Unanswered: unreachable }: DenialReport): string {
+function textOf({ Tokens: tokens, Unanswered: unreachable }: DenialReportJson): string {
   const sections =
     tokens.length === 0 ? ['# No permission that was denied in the last hour is still missing.'] : tokens.map(section)
   return [
@@ -67,7 +48,7 @@ function textOf({ Tokens: tokens, Unanswered: unreachable }: DenialReport): stri
   ].join('\n\n')
 }
 
-function section({ AccessorID: accessor, Description, Refused: denials, Rules, Denied }: TokenDenials): string {
+function section({ AccessorID: accessor, Description, Refused: denials, Rules, Denied }: TokenDenialsJson): string {
   const times = denials.reduce((sum, { Count }) => sum + Count, 0)
   const last =
     denials

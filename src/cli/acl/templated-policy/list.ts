@@ -1,6 +1,6 @@
+import type { PolicyTemplateJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags } from '../flags.js'
-import type { ApiPolicyTemplate } from '../objects.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
@@ -14,7 +14,7 @@ export const command: CliCommand = {
     runWithErrorPrefix(io, 'Failed to retrieve the templated policies list', async () => {
       const isJson = wantsJson(flags)
       const client = await ApiClient.connect(flags, io)
-      const all = await client.get<Readonly<Record<string, ApiPolicyTemplate>>>('/v1/acl/templated-policies')
+      const all = await client.get<Readonly<Record<string, PolicyTemplateJson>>>('/v1/acl/templated-policies')
       if (isJson) printJson(io, all)
       else
         io.out(

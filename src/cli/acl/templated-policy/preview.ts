@@ -1,8 +1,8 @@
 import { flagValue } from '../../../lib/process/flags.js'
+import type { PolicyJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag } from '../flags.js'
 import { linksFromFlags } from '../link-flags.js'
-import type { ApiPolicy } from '../objects.js'
 import { printPolicy } from '../format-objects.js'
 import { ApiClient, unexpected } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
@@ -42,7 +42,7 @@ export const command: CliCommand = {
       const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(templated.TemplateName)}`
       const response = await client.request('POST', path, {}, JSON.stringify(templated.TemplateVariables ?? {}))
       if (response.status !== 200) throw unexpected(response)
-      printPolicy(io, flags, JSON.parse(response.body) as ApiPolicy)
+      printPolicy(io, flags, JSON.parse(response.body) as PolicyJson)
     })
   },
 }

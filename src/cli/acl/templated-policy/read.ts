@@ -1,9 +1,9 @@
 import { flagValue } from '../../../lib/process/flags.js'
+import type { PolicyTemplateJson } from '../../../model/api/acl.js'
 import { readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, boolFlag, nameFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { ApiPolicyTemplate } from '../objects.js'
 import { templateLines } from '../format-objects.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
@@ -28,7 +28,7 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const missing = `Templated policy not found with name ${JSON.stringify(name)}`
       const path = `/v1/acl/templated-policy/name/${encodeURIComponent(name)}`
-      printObjects(io, flags, await readObject<ApiPolicyTemplate>(client, path, missing), templateLines)
+      printObjects(io, flags, await readObject<PolicyTemplateJson>(client, path, missing), templateLines)
     })
   },
 }

@@ -1,22 +1,18 @@
 import { count } from '../../../lib/text/count.js'
+import type { CreatedJoinTokenJson } from '../../../model/api/acl.js'
 import type { ApiClient } from '../../api/client.js'
 
 /** The fewest that tolerate a failure. */
 const recommendedServers = 3
 
-interface CreatedJoinToken {
-  readonly Token: string
-  readonly ExpirationTime: string
-}
-
 /** Creates a join token for each server that is still missing and one for client agents, and says how to use them. */
 export async function joinInstructions(admin: ApiClient): Promise<string> {
-  const create = async (Server: boolean): Promise<CreatedJoinToken> => {
+  const create = async (Server: boolean): Promise<CreatedJoinTokenJson> => {
     const { body } = await admin.put('/v1/acl/join-token', {}, { Server, Description: 'muster init' })
-    return JSON.parse(body) as CreatedJoinToken
+    return JSON.parse(body) as CreatedJoinTokenJson
   }
   const missing = recommendedServers - (await admin.get<readonly string[]>('/v1/status/peers')).length
-  const servers: CreatedJoinToken[] = []
+  const servers: CreatedJoinTokenJson[] = []
   while (servers.length < missing) servers.push(await create(true))
   return [
     section(`To add ${count(missing, 'more server')}, run one of these lines on each`, servers),
@@ -25,9 +21,9 @@ export async function joinInstructions(admin: ApiClient): Promise<string> {
   ].join('')
 }
 
-function section(heading: string, tokens: readonly CreatedJoinToken[]): string {
+function section(heading: string, tokens: readonly CreatedJoinTokenJson[]): string {
   const [first] = tokens
-  if (first === undefined) return ''
+  if (first?.ExpirationTime === undefined) return ''
   const expiry = `${new Date(first.ExpirationTime).toISOString().slice(0, 16).replace('T', ' ')} UTC`
   return `\n${heading}, before ${expiry}:\n${tokens.map(({ Token }) => `  muster join ${Token}\n`).join('')}`
 }

@@ -1,6 +1,6 @@
+import type { TokenJson } from '../../../model/api/acl.js'
 import { agentIdentity, prepareAgentTokens } from '../../acl/agent-token-specs.js'
 import { putObject } from '../../acl/api.js'
-import type { ApiToken } from '../../acl/objects.js'
 import type { ApiClient } from '../../api/client.js'
 import type { InitTokens } from './init-file.js'
 
@@ -10,8 +10,8 @@ import type { InitTokens } from './init-file.js'
  */
 export async function createOwnTokens(admin: ApiClient, secrets: InitTokens): Promise<void> {
   const { node, datacenter } = await agentIdentity(admin)
-  const since = Date.parse((await admin.get<ApiToken>('/v1/acl/token/self')).CreateTime)
-  const existing = await admin.get<readonly ApiToken[]>('/v1/acl/tokens')
+  const since = Date.parse((await admin.get<TokenJson>('/v1/acl/token/self')).CreateTime)
+  const existing = await admin.get<readonly TokenJson[]>('/v1/acl/tokens')
   // Older tokens are from a snapshot or an earlier set-up, and have other secrets. If the clock has been
   // set back since the set-up, a token that has replaced one of ours seems older too, so all tokens count.
   // eslint-disable-next-line no-restricted-syntax -- The agent runs on this machine, and this detects such a jump.

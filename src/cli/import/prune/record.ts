@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, sameData, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
+import type { ImportRecordJson } from '../../../model/api/operator.js'
 import { maxImportedObjects } from '../../../model/import-record.js'
 import { unexpected, type ApiClient } from '../../api/client.js'
 import { readMirrorState } from '../../mirror/state.js'
@@ -10,11 +11,6 @@ import { referenceOf, type ListedObject } from './types.js'
 
 const path = '/v1/operator/imports'
 
-interface RecordJson {
-  readonly Sources: readonly { readonly IDs: readonly string[]; readonly Objects: string }[]
-  readonly ModifyIndex: number
-}
-
 /** 72 bits. Clusters store fingerprints, so this function and its inputs are a data format. */
 const fingerprintOf = (object: ListedObject): string =>
   createHash('sha256')
@@ -22,7 +18,8 @@ const fingerprintOf = (object: ListedObject): string =>
     .digest('base64url')
     .slice(0, 12)
 
-const fingerprintsIn = ({ Objects }: RecordJson['Sources'][number]): readonly string[] => Objects.match(/\S+/g) ?? []
+const fingerprintsIn = ({ Objects }: ImportRecordJson['Sources'][number]): readonly string[] =>
+  Objects.match(/\S+/g) ?? []
 
 /** Consul has no cluster ID. It counts as the same cluster while it has one of the servers of the previous import. */
 async function identify(client: ApiClient): Promise<readonly string[]> {
@@ -36,13 +33,13 @@ async function identify(client: ApiClient): Promise<readonly string[]> {
 
 /** The destination's record of the objects that were imported, from this source and from others. */
 export class SourceRecord {
-  readonly #stored: RecordJson
+  readonly #stored: ImportRecordJson
   readonly #ids: readonly string[]
-  readonly #others: RecordJson['Sources']
+  readonly #others: ImportRecordJson['Sources']
   readonly #fromSource: ReadonlySet<string>
   readonly #fromOthers: ReadonlySet<string>
 
-  private constructor(stored: RecordJson, ids: readonly string[]) {
+  private constructor(stored: ImportRecordJson, ids: readonly string[]) {
     const own = stored.Sources.filter(({ IDs }) => IDs.some(id => ids.includes(id)))
     this.#stored = stored
     this.#ids = ids
@@ -62,7 +59,7 @@ export class SourceRecord {
     const ids = await identify(from)
     if (sameData(ids, await identify(to)))
       throw new MusterError('CLI_ANSWER', 'the source and the destination have the same cluster ID')
-    return new SourceRecord(JSON.parse(response.body) as RecordJson, ids)
+    return new SourceRecord(JSON.parse(response.body) as ImportRecordJson, ids)
   }
 
   isFromSource(object: ListedObject): boolean {

@@ -1,11 +1,12 @@
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../../lib/process/flags.js'
-import { autopilotConfiguration, autopilotPath, type ApiAutopilotConfiguration } from './config.js'
+import type { AutopilotConfigurationJson } from '../../../model/api/operator.js'
+import { autopilotConfiguration, autopilotPath } from './config.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
 
 /** One flag per autopilot setting. */
-const settingFlags: readonly (FlagSpec & { readonly key: keyof ApiAutopilotConfiguration })[] = [
+const settingFlags: readonly (FlagSpec & { readonly key: keyof AutopilotConfigurationJson })[] = [
   {
     name: 'cleanup-dead-servers',
     key: 'CleanupDeadServers',

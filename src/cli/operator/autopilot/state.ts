@@ -2,33 +2,12 @@ import { commandClock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
+import type { AutopilotStateJson, ServerStateJson } from '../../../model/api/operator.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
 import { waitTime } from '../../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
-
-interface Server {
-  readonly ID: string
-  readonly Name: string
-  readonly Address: string
-  readonly Version: string
-  readonly Status: string
-  readonly NodeType: string
-  readonly NodeStatus: string
-  readonly Healthy: boolean
-  readonly LastContact: string
-  readonly LastTerm: number
-  readonly LastIndex: number
-}
-
-interface AutopilotStateResponse {
-  readonly Healthy: boolean
-  readonly FailureTolerance: number
-  readonly Leader: string
-  readonly Voters: readonly string[]
-  readonly Servers: Readonly<Record<string, Server>>
-}
 
 const pollMs = 250
 
@@ -66,10 +45,9 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const wait = waitTime(flags)
     const tolerance = requiredTolerance(flags)
-    const isReached = (state: AutopilotStateResponse): boolean =>
+    const isReached = (state: AutopilotStateJson): boolean =>
       areHealthyVoters(state) && state.FailureTolerance >= tolerance
-    const read = (): Promise<AutopilotStateResponse> =>
-      client.get<AutopilotStateResponse>('/v1/operator/autopilot/state')
+    const read = (): Promise<AutopilotStateJson> => client.get<AutopilotStateJson>('/v1/operator/autopilot/state')
     const deadline = performance.now() + (wait ?? 0)
     while (performance.now() < deadline && !io.interrupted.aborted) {
       // The agent may be restarting. The last read below reports an error that persists.
@@ -102,10 +80,10 @@ function failureText(tolerance: number): string {
   return `A failure tolerance of ${tolerance} requires at least ${2 * tolerance + 1} servers, all of them healthy voters.`
 }
 
-const areHealthyVoters = ({ Healthy, Voters, Servers }: AutopilotStateResponse): boolean =>
+const areHealthyVoters = ({ Healthy, Voters, Servers }: AutopilotStateJson): boolean =>
   Healthy && Voters.length === Object.keys(Servers).length
 
-const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: AutopilotStateResponse): string =>
+const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: AutopilotStateJson): string =>
   [
     `Healthy:           ${Healthy}`,
     `Failure Tolerance: ${FailureTolerance}`,
@@ -120,7 +98,7 @@ const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: Autopilo
     .map(line => `${line}\n`)
     .join('')
 
-const serverLines = (server: Server): string[] => [
+const serverLines = (server: ServerStateJson): string[] => [
   `   ${server.ID}`,
   `      Name:              ${server.Name}`,
   `      Address:           ${server.Address}`,

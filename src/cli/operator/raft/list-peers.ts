@@ -1,20 +1,9 @@
+import type { RaftConfigurationJson, RaftServerJson } from '../../../model/api/operator.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 import { table } from '../../output/table.js'
-
-interface RaftConfigurationResponse {
-  readonly Servers: readonly {
-    readonly ID: string
-    readonly Node: string
-    readonly Address: string
-    readonly Leader: boolean
-    readonly Voter: boolean
-    readonly ProtocolVersion: string
-    readonly LastIndex?: number
-  }[]
-}
 
 export const command: CliCommand = {
   usage: 'operator raft list-peers [options]',
@@ -28,7 +17,7 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
-    const { Servers } = await client.get<RaftConfigurationResponse>('/v1/operator/raft/configuration')
+    const { Servers } = await client.get<RaftConfigurationJson>('/v1/operator/raft/configuration')
     const hasIndexes = Servers.some(({ LastIndex }) => LastIndex !== undefined)
     if (json) printJson(io, Servers)
     else
@@ -61,10 +50,7 @@ export const command: CliCommand = {
   },
 }
 
-function trailing(
-  { Leader, LastIndex = 0 }: RaftConfigurationResponse['Servers'][number],
-  servers: RaftConfigurationResponse['Servers'],
-): string {
+function trailing({ Leader, LastIndex = 0 }: RaftServerJson, servers: readonly RaftServerJson[]): string {
   const leader = servers.find(server => server.Leader)
   if (Leader || leader === undefined) return '-'
   const commits = Math.max(0, (leader.LastIndex ?? 0) - LastIndex)

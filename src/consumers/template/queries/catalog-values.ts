@@ -11,6 +11,8 @@ import {
   type Value,
 } from '../../../lib/go-template/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../../lib/time/duration.js'
+import type { ServiceJson, CheckJson, InstanceJson, NodeJson } from '../../../model/api/catalog.js'
+import type { Unchecked } from '../../../model/api/common.js'
 import { defaultPriority } from '../../../model/catalog/service-fields.js'
 
 /* Converts API responses to the types of consul-template. Field order and type names show in a template's output. */
@@ -31,8 +33,10 @@ const mapOf = (value: unknown, type: string, convert: (item: unknown) => Value):
 
 const stringMap = (value: unknown): Dict => mapOf(value, 'string', stringOf)
 
-const stringFields = (json: Json, ...names: readonly string[]): StructFields =>
-  Object.fromEntries(names.map(name => [name, stringOf(json[name])]))
+const stringFields = <Name extends string>(
+  json: Partial<Record<Name, unknown>>,
+  ...names: readonly NoInfer<Name>[]
+): StructFields => Object.fromEntries(names.map(name => [name, stringOf(json[name])]))
 
 export const nodeValue = (node: unknown): Struct =>
   new Struct(
@@ -50,14 +54,14 @@ const portValue = (port: Json): Struct =>
   new Struct('api.ServicePort', { Name: stringOf(port.Name), Port: intOf(port.Port), Default: port.Default === true })
 
 /** These are methods, so that an instance that is printed or encoded as a whole has consul-template's fields. */
-const serviceTraits = ({ Ports: ports, Priority: priority = defaultPriority }: Json) => ({
+const serviceTraits = ({ Ports: ports, Priority: priority = defaultPriority }: Unchecked<ServiceJson>) => ({
   methods: {
     Ports: fixed([], () => new List(objectsOf(ports).map(portValue), 'api.ServicePorts')),
     Priority: fixed([], () => intOf(priority)),
   },
 })
 
-export const nodeServiceValue = (service: Json): Struct =>
+export const nodeServiceValue = (service: Unchecked<ServiceJson>): Struct =>
   new Struct(
     '*dependency.CatalogNodeService',
     {
@@ -111,7 +115,7 @@ const checkTraits = {
     ),
 }
 
-const checkValue = (check: Json): Struct =>
+const checkValue = (check: Unchecked<CheckJson & Record<'Namespace' | 'Partition' | 'PeerName', string>>): Struct =>
   new Struct(
     '*api.HealthCheck',
     {
@@ -127,7 +131,7 @@ const checkValue = (check: Json): Struct =>
     checkTraits,
   )
 
-function statusOf(checks: readonly Json[]): string {
+function statusOf(checks: readonly Unchecked<CheckJson>[]): string {
   if (checks.some(({ CheckID: id }) => /^(_node_maintenance$|_service_maintenance:)/.test(stringOf(id))))
     return 'maintenance'
   return ['critical', 'warning'].find(status => checks.some(check => check.Status === status)) ?? 'passing'
@@ -137,9 +141,9 @@ const addressValue = (tagged: unknown): Struct =>
   new Struct('api.ServiceAddress', { Address: stringOf(fieldsOf(tagged).Address), Port: intOf(fieldsOf(tagged).Port) })
 
 /** Converts an entry of `/v1/health/service`. */
-export function instanceValue(entry: Json): Struct {
-  const node = fieldsOf(entry.Node)
-  const service = fieldsOf(entry.Service)
+export function instanceValue(entry: Unchecked<InstanceJson>): Struct {
+  const node: Unchecked<NodeJson> = fieldsOf(entry.Node)
+  const service: Unchecked<ServiceJson> = fieldsOf(entry.Service)
   const weights = fieldsOf(service.Weights)
   const checks = objectsOf(entry.Checks)
   const status = statusOf(checks)

@@ -2,6 +2,8 @@ import path from 'node:path'
 import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { Int, Struct, toBytes } from '../../../lib/go-template/index.js'
+import type { Unchecked } from '../../../model/api/common.js'
+import type { KvEntryJson } from '../../../model/api/data.js'
 import { stringOf } from './catalog-values.js'
 import { partsOf, request, scopePattern, type ArgumentParts, type TemplateQuery } from './query.js'
 
@@ -15,7 +17,8 @@ function keyOf(argument: string): { readonly name: string; readonly url: string;
 }
 
 const entriesOf = (body: string): readonly Fields[] => (body === '' ? [] : objectsOf(parseExactly(body)))
-const valueOf = (entry: Fields): string => Buffer.from(stringOf(entry.Value), 'base64').toString('latin1')
+const valueOf = (entry: Unchecked<KvEntryJson>): string =>
+  Buffer.from(stringOf(entry.Value), 'base64').toString('latin1')
 
 /** The result is null if the key does not exist. */
 export function keyQuery(argument: string): TemplateQuery<string | null> {
@@ -32,8 +35,8 @@ export function keyQuery(argument: string): TemplateQuery<string | null> {
 export function prefixQuery(argument: string): TemplateQuery<readonly Struct[]> {
   const { name, url, parts } = keyOf(argument)
   const { length } = toBytes(name)
-  const pairOf = (entry: Fields): Struct => {
-    const uint = (field: string): Int => new Int(readUint64(entry[field]) ?? 0n, 'uint64')
+  const pairOf = (entry: Unchecked<KvEntryJson>): Struct => {
+    const uint = (field: keyof KvEntryJson): Int => new Int(readUint64(entry[field]) ?? 0n, 'uint64')
     return new Struct('*dependency.KeyPair', {
       Path: stringOf(entry.Key),
       Key: stringOf(entry.Key).slice(length).replace(/^\/+/, ''),

@@ -1,3 +1,4 @@
+import type { PermissionDecisionJson } from '../../../model/api/acl.js'
 import { explainPermissionQuery } from '../../../policy/index.js'
 import { liveToken } from '../../../acl/store/index.js'
 import { permissionDenied } from '../../../catalog/index.js'
@@ -48,5 +49,5 @@ function explain({ catalog, clock }: RouteDeps, { request, caller, permissions, 
       : { Policy: decidedBy.policy, Rule: decidedBy.rule }),
     GrantedBy: grantedBy,
     ...(binding !== undefined && { BoundNode: binding.node, BoundDatacenter: binding.datacenter }),
-  })
+  } satisfies PermissionDecisionJson)
 }

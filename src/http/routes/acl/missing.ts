@@ -1,3 +1,4 @@
+import type { DenialReportJson } from '../../../model/api/acl.js'
 import type { MissingPermission, DenialRecord } from '../../../policy/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -50,7 +51,7 @@ async function missing(
       ]
     }),
     Unanswered: unresponsive,
-  })
+  } satisfies DenialReportJson)
 }
 
 const permissionJson = ({ resource, name, isPrefix, access }: MissingPermission) => ({

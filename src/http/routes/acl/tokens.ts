@@ -11,6 +11,7 @@ import { isLive, type Token } from '../../../catalog/index.js'
 import type { ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
+import type { ExpandedTokenJson } from '../../../model/api/acl.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { RouteDeps } from '../../deps.js'
@@ -186,7 +187,7 @@ function self(deps: RouteDeps, call: AclCall): Promise<ApiResponse> {
 }
 
 /** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
-function tokenReadJson({ catalog, settings }: RouteDeps, call: AclCall, token: Token, showsSecret: boolean): object {
+function tokenReadJson({ catalog, settings }: RouteDeps, call: AclCall, token: Token, showsSecret: boolean) {
   const { consul, query } = call.request
   const plain = tokenJson(token, catalog, showsSecret, consul)
   if (!query.has('expanded')) return plain
@@ -200,5 +201,5 @@ function tokenReadJson({ catalog, settings }: RouteDeps, call: AclCall, token: T
     AgentACLDefaultPolicy: call.defaultPolicy,
     AgentACLDownPolicy: call.downPolicy,
     ResolvedByAgent: settings().nodeName,
-  }
+  } satisfies ExpandedTokenJson
 }

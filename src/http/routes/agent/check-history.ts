@@ -1,3 +1,4 @@
+import type { StatusChangeJson } from '../../../model/api/agent.js'
 import { checkPermission } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { RequestRequirements } from '../../access/requirements.js'
@@ -38,7 +39,7 @@ function history({ agent, settings }: RouteDeps, { rest, caller }: ApiRequest): 
   if (service === undefined) checkPermission(caller, 'node', 'read', settings().nodeName)
   else checkPermission(caller, 'service', 'read', { found: service, by: id })
   return json(
-    agent.checkHistory(id).map(({ status, at, output }) => ({
+    agent.checkHistory(id).map(({ status, at, output }): StatusChangeJson => ({
       Status: status,
       Since: new Date(at).toISOString(),
       Output: output,

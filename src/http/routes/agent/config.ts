@@ -1,6 +1,7 @@
-import { runInSlices } from '../../../lib/async/in-slices.js'
+import { runInSlices, type Work } from '../../../lib/async/in-slices.js'
 import { MusterError } from '../../../lib/errors.js'
 import { flattenSettings, formatOriginPosition, readRedactedFile, withoutSecrets } from '../../../config/index.js'
+import type { AgentConfigJson, SettingJson } from '../../../model/api/config.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
@@ -50,7 +51,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-function* configuration({ agent, settings }: RouteDeps, filter: ConfigFilter) {
+function* configuration({ agent, settings }: RouteDeps, filter: ConfigFilter): Work<AgentConfigJson> {
   // Read before the first yield, so that all parts are of the same reload.
   const { configPaths, files, lastReload, reloads, expansion } = agent
   const redacted = withoutSecrets(settings())
@@ -67,7 +68,7 @@ const masked = ({ expansion }: RouteDeps['agent'], value: unknown): unknown =>
   expansion.secrets.maskAll(value ?? null, { numbers: true })
 
 /** Returns each setting's config key, value and file position. The position is '' for defaults and flags. */
-const settingsInEffect = ({ agent, settings }: RouteDeps) =>
+const settingsInEffect = ({ agent, settings }: RouteDeps): readonly SettingJson[] =>
   flattenSettings(withoutSecrets(settings())).map(({ key, value }) => {
     const at = agent.settingOrigin(key)
     return { Key: key, Value: masked(agent, value), Origin: at === undefined ? '' : formatOriginPosition(at) }

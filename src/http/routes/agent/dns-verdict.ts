@@ -1,4 +1,5 @@
 // Builds the verdict for a DNS lookup from its trace, filtered by the caller's token.
+import type { DnsVerdictJson, SelectedInstanceJson } from '../../../model/api/dns.js'
 import { unrestrictedCaller } from '../../../policy/index.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import type { Caller } from '../../../model/acl/access.js'
@@ -16,6 +17,8 @@ import type { ApiRequest } from '../../route.js'
 
 const remoteTimeoutMs = 5000
 
+type Verdict = Pick<DnsVerdictJson, 'InDNS' | 'Cause'>
+
 export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: ApiRequest): Promise<ApiResponse> {
   // The trace has only what the DNS token may read, which the holder of the local credential can query DNS for.
   const caller = sender.local === undefined ? sender : unrestrictedCaller
@@ -26,9 +29,11 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
   const instances = await readableInstances(deps, caller, trace)
   const isVisible = instances.some(({ types }) => types.length > 0) || (await isSubjectReadable(deps, caller, trace))
   const isEnabled = deps.lookupDns !== undefined
-  const { InDNS, Cause } = isEnabled ? verdictOf(caller, trace, typed, isVisible) : { InDNS: false, Cause: 'disabled' }
+  const { InDNS, Cause }: Verdict = isEnabled
+    ? verdictOf(caller, trace, typed, isVisible)
+    : { InDNS: false, Cause: 'disabled' }
   const Warnings = InDNS === true ? hostNameWarnings(deps, trace, instances) : []
-  const verdict = {
+  const verdict: DnsVerdictJson = {
     Name: trace.name,
     Domain: deps.settings().domain,
     Kind: trace.kind,
@@ -50,7 +55,7 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
   return json(verdict, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, ['node', 'service']))
 }
 
-function instanceJson(traced: DnsTrace['instances'][number]) {
+function instanceJson(traced: DnsTrace['instances'][number]): SelectedInstanceJson {
   const { instance, types, isLastResort, nearer, hasZeroWeight, endpoint } = traced
   const { node, service } = instance
   const isSrvOnly = types.every(type => type === 'SRV')
@@ -85,8 +90,8 @@ function hostNameWarnings({ settings }: RouteDeps, { kind, node }: DnsTrace, ins
 }
 
 /** A caller that may not read the subject gets the same verdict whether or not it exists. */
-function verdictOf(caller: Caller, trace: DnsTrace, typed: string, isVisible: boolean) {
-  const hidden = { InDNS: null, Cause: 'permission' }
+function verdictOf(caller: Caller, trace: DnsTrace, typed: string, isVisible: boolean): Verdict {
+  const hidden: Verdict = { InDNS: null, Cause: 'permission' }
   if (trace.types.length > 0) return isVisible ? { InDNS: true, Cause: '' } : hidden
   if (!mayKnowAbsence(caller, trace, typed)) return hidden
   const { failure } = trace

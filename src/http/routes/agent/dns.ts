@@ -1,4 +1,5 @@
 import { MusterError } from '../../../lib/errors.js'
+import type { AgentDnsJson } from '../../../model/api/dns.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -57,7 +58,12 @@ export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
 
 async function describeDns({ settings, callers, lookupDns }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const { nodeName, domain, dns } = settings()
-  const summary = { Node: nodeName, Enabled: lookupDns !== undefined, Domain: domain, OnlyPassing: dns.onlyPassing }
+  const summary: AgentDnsJson = {
+    Node: nodeName,
+    Enabled: lookupDns !== undefined,
+    Domain: domain,
+    OnlyPassing: dns.onlyPassing,
+  }
   if (!callers.enforced) return json(summary)
   try {
     const { token, authorizer } = await callers.ofStoredToken(callers.dnsToken)
@@ -72,7 +78,7 @@ async function describeDns({ settings, callers, lookupDns }: RouteDeps, { query 
         DeniedServices: denied('service', query.all('services')),
         DeniedNodes: denied('node', query.all('nodes')),
       },
-    })
+    } satisfies AgentDnsJson)
   } catch (error) {
     if (!(error instanceof MusterError && error.code.startsWith('ACL_'))) throw error
     return json({ ...summary, Token: { Valid: false, AccessorID: '', DeniedServices: [], DeniedNodes: [] } })

@@ -1,4 +1,5 @@
 import { exportServices } from '../../../agent/index.js'
+import type { ExportJson } from '../../../model/api/agent.js'
 import { denied } from '../../../policy/index.js'
 import { agentWrite } from '../../access/agent-requirements.js'
 import type { RouteDeps } from '../../deps.js'
@@ -21,7 +22,7 @@ export const agentExportRoutes = (deps: RouteDeps): readonly Route[] => [
         if (!caller.authorizer.allowsAll('service', 'read'))
           throw denied(caller, 'service', 'read', '', { isPrefix: true })
         const { text, variables, skipped, warnings } = await exportServices(deps.agent, deps.callers)
-        return json({ Text: text, Variables: variables, Skipped: skipped, Warnings: warnings })
+        return json({ Text: text, Variables: variables, Skipped: skipped, Warnings: warnings } satisfies ExportJson)
       },
     },
   },

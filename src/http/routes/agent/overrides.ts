@@ -1,4 +1,5 @@
 import { fileAndLine } from '../../../config/index.js'
+import type { OverrideJson } from '../../../model/api/agent.js'
 import { visibleOverrides } from '../../access/overrides.js'
 import type { RouteDeps } from '../../deps.js'
 import { json } from '../../response/api-response.js'
@@ -18,7 +19,7 @@ export const agentOverrideRoutes = ({ agent }: RouteDeps): readonly Route[] => [
       filtersBy: ['node', 'service'],
       handler: ({ caller }) =>
         json(
-          visibleOverrides(agent, caller).map(({ kind, id, serviceId, service, at, action, since }) => ({
+          visibleOverrides(agent, caller).map(({ kind, id, serviceId, service, at, action, since }): OverrideJson => ({
             Kind: kind,
             ID: id,
             ServiceID: serviceId,

@@ -1,4 +1,5 @@
 import { problemSeverities } from '../../../lib/problem.js'
+import type { AgentProblemJson } from '../../../model/api/agent.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import type { RouteDeps } from '../../deps.js'
 import { json } from '../../response/api-response.js'
@@ -24,7 +25,7 @@ export const agentProblemRoutes = (deps: RouteDeps): readonly Route[] => [
         return json(
           (deps.problems?.of(caller) ?? [])
             .slice(0, maxProblems)
-            .map(({ code, subject, cause, remedy, since, at }) => ({
+            .map(({ code, subject, cause, remedy, since, at }): AgentProblemJson => ({
               Code: code,
               Severity: problemSeverities[code],
               Subject: secrets.mask(subject),

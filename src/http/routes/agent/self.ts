@@ -1,3 +1,5 @@
+import type { Fields } from '../../../lib/data/plain-data.js'
+import type { AgentSelfJson } from '../../../model/api/agent.js'
 import { AclFilter } from '../../../policy/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
@@ -10,7 +12,7 @@ import type { ApiRequest, RouteHandler, Route } from '../../route.js'
 import { agentStats } from '../../serializers/agent-stats.js'
 import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
-import { consentNotice, isSingleServer } from '../../../config/index.js'
+import { consentNotice, isSingleServer, restartJson } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { maskMessage } from '../../../lib/text/secret-values.js'
 import { workingDirectory } from '../../../lib/fs/paths.js'
@@ -21,7 +23,6 @@ import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
 import { memberJson, lostContactJson } from '../../serializers/agent-json.js'
 import { coordinateJson } from '../../serializers/coordinate-json.js'
 import { debugConfigJson } from '../../serializers/debug-config-json.js'
-import { restartsJson } from '../../serializers/reload-json.js'
 
 /** `/v1/agent/self`, `members`, `host`, `ready` and `version`. */
 export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -138,7 +139,7 @@ async function self({ settings, agent, membership, coordinates, clock, clusterPo
       MusterVersion: version,
       // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
-      NeedsRestart: restartsJson(agent.lastReload.needsRestart),
+      NeedsRestart: agent.lastReload.needsRestart.map(restartJson),
       ConfigPaths: agent.configPaths,
       WorkingDirectory: workingDirectory(),
       HasClusterPort: clusterPort !== 0,
@@ -151,7 +152,7 @@ async function self({ settings, agent, membership, coordinates, clock, clusterPo
     Meta: nodeMetaOf(now),
     // Service mesh tools read this for the supported proxies, of which there are none.
     xDS: { SupportedProxies: {} },
-  }
+  } satisfies Omit<AgentSelfJson, 'DebugConfig'> & Fields
 }
 
 async function members(

@@ -1,3 +1,4 @@
+import type { AgentServiceJson } from '../../../model/api/agent.js'
 import { checkPermission, type AclFilter } from '../../../policy/index.js'
 import {
   originText,
@@ -263,7 +264,7 @@ async function service(
   const found = agent.services().get(id)
   if (found === undefined) return text(`unknown service ID: ${id}`, 404)
   requireServiceRead(caller, found, id)
-  const entryJson = {
+  const entryJson: AgentServiceJson = {
     ...agentServiceJson(found, settings().datacenter),
     ...(!found.origin.source.isDeclarative && (await registrant(callers, found))),
     ContentHash: found.contentHash,

@@ -1,4 +1,5 @@
 import { diagnosticText } from '../../../config/index.js'
+import type { SourceJson } from '../../../model/api/agent.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -19,7 +20,7 @@ export const agentSourcesRoutes = (deps: RouteDeps): readonly Route[] => [
       handler: ({ caller }) => {
         const readsAll = caller.authorizer.allowsAll('service', 'read')
         return json(
-          deps.agent.sources().map(({ name, endpoint, failure, services, diagnostics }) => ({
+          deps.agent.sources().map(({ name, endpoint, failure, services, diagnostics }): SourceJson => ({
             Name: name,
             Endpoint: endpoint,
             Reachable: failure === undefined,

@@ -1,5 +1,6 @@
 import { originText } from '../../../agent/index.js'
 import { servedNodeAddress } from '../../../config/index.js'
+import type { SyncStateJson } from '../../../model/api/agent.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -31,7 +32,7 @@ export const agentSyncRoutes = ({ agent }: RouteDeps): readonly Route[] => [
             Reason: reason,
             Fix: fix,
           })),
-        }),
+        } satisfies SyncStateJson),
     },
   },
 ]

@@ -3,6 +3,7 @@ import { awaitedNodesOf, memberLeft, removeAwaitedNode, type MemberRecord } from
 import { isSecondary, type Settings } from '../../../config/index.js'
 import { MusterError, errorCode } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
+import type { MachineRemovalJson } from '../../../model/api/operator.js'
 import { checkPermission } from '../../../policy/index.js'
 import type { RouteDeps } from '../../deps.js'
 import { required } from '../../reads/selection.js'
@@ -67,7 +68,7 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
     ...(renamed !== undefined && { RenamedTo: renamed.info.name }),
     DeletedTokens: deleted.map(({ accessor }) => accessor),
     RemainingTokens: remaining.map(({ accessor }) => accessor),
-  })
+  } satisfies MachineRemovalJson)
 }
 
 /** A running agent returns by itself, unless it needs a token of its own, or admission to Raft. */

@@ -1,3 +1,4 @@
+import type { MirrorStateJson } from '../../../model/api/operator.js'
 import type { RouteDeps } from '../../deps.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
@@ -20,7 +21,7 @@ export const operatorMirrorRoutes = (deps: RouteDeps): readonly Route[] => [
           ClusterID: catalog.clusterId.get() ?? '',
           Export: address !== '' && isExporting,
           Excluded: (catalog.mirror.get()?.excluded ?? []).filter(prefix => authorizer.allows('key', 'read', prefix)),
-        })
+        } satisfies MirrorStateJson)
       },
     },
   },

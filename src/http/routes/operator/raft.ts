@@ -1,6 +1,7 @@
 import type { ClusterOperator, Membership } from '../../../cluster/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError } from '../../../lib/errors.js'
+import type { RaftConfigurationJson } from '../../../model/api/operator.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
@@ -75,7 +76,7 @@ async function configuration(deps: RouteDeps, request: ApiRequest): Promise<ApiR
       ...(reading && { LastIndex: indexes?.get(id) ?? 0 }),
     })),
     Index: index,
-  })
+  } satisfies RaftConfigurationJson)
 }
 
 /** How long a stale read waits for the indexes. The leader may be gone without this server knowing yet. */

@@ -2,6 +2,7 @@ import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import { anonymousSecret, type CatalogReads } from '../../../catalog/index.js'
 import { fieldsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
+import type { UsageJson } from '../../../model/api/operator.js'
 import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { freshRead } from '../../reads/fresh-read.js'
@@ -53,7 +54,7 @@ async function remoteUsage(
 /**
  * Without a service mesh, every instance is an ordinary service. As in Consul, the `consul` service is not billable.
  */
-function usage(catalog: CatalogReads) {
+function usage(catalog: CatalogReads): UsageJson {
   const instances = [...catalog.services.names()].map(({ name }) => ({
     name,
     count: catalog.health.instances(name).length,

@@ -1,3 +1,4 @@
+import type { ExpandedTokenJson, DenialReportJson } from '../../../model/api/acl.js'
 import { apiErrorOf, request, ApiError } from '../../api.js'
 import { route, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
@@ -10,19 +11,6 @@ import { AclObjects } from './objects.js'
 import { LogIn } from './log-in.js'
 
 const { access: words } = texts
-
-/** The current token, with its policies expanded. */
-interface SelfToken {
-  readonly AccessorID: string
-  readonly Description: string
-  readonly ExpirationTime?: string
-  /** The auth method that created it. */
-  readonly AuthMethod?: string
-  readonly ServiceIdentities?: readonly { readonly ServiceName: string }[] | null
-  readonly NodeIdentities?: readonly { readonly NodeName: string }[] | null
-  readonly ExpandedPolicies?: readonly { readonly ID: string; readonly Name: string; readonly Rules: string }[] | null
-  readonly ExpandedRoles?: readonly Pick<SelfToken, 'ServiceIdentities' | 'NodeIdentities'>[] | null
-}
 
 /** The ACL page: the current token and, with sufficient permissions, all ACL objects. */
 export function Access() {
@@ -70,7 +58,7 @@ async function logOut(mayBeFromLogin: boolean): Promise<void> {
 }
 
 function CurrentToken({ onLogOut }: { readonly onLogOut: (mayBeFromLogin: boolean) => void }) {
-  const self = useLive<SelfToken>('/v1/acl/token/self?expanded=true')
+  const self = useLive<ExpandedTokenJson>('/v1/acl/token/self?expanded=true')
   return (
     <>
       <LoadedData of={self}>{current => <TokenPermissions token={current} />}</LoadedData>
@@ -84,14 +72,14 @@ function CurrentToken({ onLogOut }: { readonly onLogOut: (mayBeFromLogin: boolea
   )
 }
 
-function identitiesOf(token: SelfToken): readonly string[] {
+function identitiesOf(token: ExpandedTokenJson): readonly string[] {
   const all = [token, ...(token.ExpandedRoles ?? [])]
   const services = all.flatMap(one => one.ServiceIdentities ?? []).map(one => words.serviceIdentity(one.ServiceName))
   const nodes = all.flatMap(one => one.NodeIdentities ?? []).map(one => words.nodeIdentity(one.NodeName))
   return [...new Set([...services, ...nodes])]
 }
 
-function TokenPermissions({ token }: { readonly token: SelfToken }) {
+function TokenPermissions({ token }: { readonly token: ExpandedTokenJson }) {
   const { AccessorID, Description, ExpirationTime } = token
   const policies = token.ExpandedPolicies ?? []
   const identities = identitiesOf(token)
@@ -122,13 +110,9 @@ function TokenPermissions({ token }: { readonly token: SelfToken }) {
   )
 }
 
-interface MissingRules {
-  readonly Tokens: readonly { readonly AccessorID: string; readonly Description: string; readonly Rules: string }[]
-}
-
 /** Recently denied requests, shown to users who can grant the permissions. */
 function RecentDenials() {
-  const missing = useLive<MissingRules>('/v1/acl/missing')
+  const missing = useLive<DenialReportJson>('/v1/acl/missing')
   if (missing.state !== 'ready' || missing.data.Tokens.length === 0) return null
   return (
     <section aria-labelledby="refused">

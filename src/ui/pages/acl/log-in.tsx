@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import type { TokenJson } from '../../../model/api/acl.js'
 import { request } from '../../api.js'
 import { useAction } from '../../components/action.js'
 import { logInWith } from '../../session.js'
@@ -62,7 +63,7 @@ function WithJwt() {
   const [jwt, setJwt] = useState('')
   const logIn = async (): Promise<void> => {
     const response = await request('POST', '/v1/acl/login', { AuthMethod: method.trim(), BearerToken: jwt.trim() })
-    logInWith(((await response.json()) as { readonly SecretID: string }).SecretID)
+    logInWith(((await response.json()) as TokenJson).SecretID)
   }
   return (
     <form

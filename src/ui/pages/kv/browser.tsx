@@ -1,3 +1,4 @@
+import type { SessionDetailsJson } from '../../../model/api/data.js'
 import { withQuery } from '../../api.js'
 import { queryParam, datacenter, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
@@ -6,7 +7,6 @@ import { LoadedData, EmptyResult } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
 import { Search } from '../../components/search.js'
 import { texts } from '../../texts.js'
-import type { SessionJson } from '../../types.js'
 import { folderOf, pathOf } from './path.js'
 import { KeyPage } from './key.js'
 import { NewKey } from './new-key.js'
@@ -53,7 +53,9 @@ function Folder({ prefix }: { readonly prefix: string }) {
     withQuery(`/v1/kv/${pathOf(prefix)}?keys`, { separator: '/', dc: datacenter.value }),
   )
   const origins = useOrigins('key', { prefix, separator: '/' })
-  const sessions = useLive<readonly SessionJson[]>(withQuery('/v1/internal/ui/sessions', { dc: datacenter.value }))
+  const sessions = useLive<readonly SessionDetailsJson[]>(
+    withQuery('/v1/internal/ui/sessions', { dc: datacenter.value }),
+  )
   const locked = sessions.state === 'ready' ? sessions.data.flatMap(({ Keys }) => Keys) : []
   const names = keys.state === 'ready' ? keys.data : []
   const nothing =

@@ -1,8 +1,8 @@
+import type { KvEntryJson } from '../../../model/api/data.js'
 import { aclsDisabled, ApiError, apiErrorOf, request, withQuery } from '../../api.js'
 import type { Progress } from '../../components/action.js'
 import { texts } from '../../texts.js'
 import { RolledBack, transact } from './transaction.js'
-import type { Entry } from './write.js'
 
 const { kv: words } = texts
 
@@ -13,8 +13,15 @@ const maxOperations = 64
  * Deletes exactly these entries with check-and-set. They may need several transactions, so it first checks them all.
  * @throws ApiError that says how many were deleted
  */
-export async function deleteKeys(entries: readonly Entry[], dc: string, { signal, report }: Progress): Promise<void> {
-  const inBatches = async (phase: 'checking' | 'deleting', step: (batch: readonly Entry[]) => Promise<unknown>) => {
+export async function deleteKeys(
+  entries: readonly KvEntryJson[],
+  dc: string,
+  { signal, report }: Progress,
+): Promise<void> {
+  const inBatches = async (
+    phase: 'checking' | 'deleting',
+    step: (batch: readonly KvEntryJson[]) => Promise<unknown>,
+  ) => {
     for (let done = 0; done < entries.length; done += maxOperations) {
       if (entries.length > maxOperations) report(words.progress[phase](done, entries.length))
       try {
@@ -35,10 +42,10 @@ export async function deleteKeys(entries: readonly Entry[], dc: string, { signal
   await inBatches('deleting', batch => transact(operationsOn(batch, 'delete-cas'), dc))
 }
 
-const operationsOn = (entries: readonly Entry[], Verb: string): readonly string[] =>
+const operationsOn = (entries: readonly KvEntryJson[], Verb: string): readonly string[] =>
   entries.map(({ Key, ModifyIndex }) => JSON.stringify({ Verb, Key, Index: ModifyIndex }))
 
-async function assertUnchanged(entries: readonly Entry[], dc: string): Promise<void> {
+async function assertUnchanged(entries: readonly KvEntryJson[], dc: string): Promise<void> {
   await transact(operationsOn(entries, 'check-index'), dc).catch((error: unknown) => {
     if (!(error instanceof RolledBack)) throw error
     throw new ApiError(words.changedSince(entries[error.at]?.Key ?? ''), error.status, texts.draft.reviewHint)
@@ -54,7 +61,7 @@ const hasAcls = (dc: string): Promise<boolean> =>
     (error: unknown) => apiErrorOf(error).status !== aclsDisabled,
   )
 
-async function assertWritable(entries: readonly Entry[], dc: string): Promise<void> {
+async function assertWritable(entries: readonly KvEntryJson[], dc: string): Promise<void> {
   const checks = entries.map(({ Key }) => ({ Resource: 'key', Segment: Key, Access: 'write' }))
   const results = (await (await authorize(checks, dc)).json()) as readonly { Segment: string; Allow: boolean }[]
   const denied = results.find(({ Allow }) => !Allow)

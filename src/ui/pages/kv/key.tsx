@@ -1,3 +1,4 @@
+import type { KvEntryJson } from '../../../model/api/data.js'
 import { withQuery } from '../../api.js'
 import { datacenter, linkTo } from '../../route.js'
 import { isMissing, useLive, type Live } from '../../live/live.js'
@@ -12,17 +13,17 @@ import { texts } from '../../texts.js'
 import { folderOf, pathOf } from './path.js'
 import { RemoveKey } from './remove.js'
 import { ValueForm } from './value.js'
-import { bytesOf, textOf, writeKey, type Entry } from './write.js'
+import { bytesOf, textOf, writeKey } from './write.js'
 
 const { kv: words } = texts
 
-function fieldsOf([entry]: readonly Entry[]): Fields {
+function fieldsOf([entry]: readonly KvEntryJson[]): Fields {
   const value = entry?.Value ?? null
   return { Value: textOf(value) ?? words.binary(bytesOf(value)) }
 }
 
 export function KeyPage({ name }: { readonly name: string }) {
-  const live = useLive<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
+  const live = useLive<readonly KvEntryJson[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
   const origins = useOrigins('key', { id: name })
   const origin = origins?.get(name)
   const entry = live.state === 'ready' ? live.data[0] : undefined
@@ -32,7 +33,7 @@ export function KeyPage({ name }: { readonly name: string }) {
   return <WritableKey name={name} live={origins === undefined ? { state: 'loading' } : live} draft={draft} />
 }
 
-function DeclaredKey({ entry, origin }: { readonly entry: Entry; readonly origin: string }) {
+function DeclaredKey({ entry, origin }: { readonly entry: KvEntryJson; readonly origin: string }) {
   const text = textOf(entry.Value)
   return (
     <>
@@ -51,7 +52,7 @@ function DeclaredKey({ entry, origin }: { readonly entry: Entry; readonly origin
 
 interface WritableKeyProps {
   readonly name: string
-  readonly live: Live<readonly Entry[]>
+  readonly live: Live<readonly KvEntryJson[]>
   readonly draft: Draft
 }
 
@@ -90,7 +91,7 @@ function WritableKey({ name, live, draft }: WritableKeyProps) {
   )
 }
 
-function Facts({ entry: { ModifyIndex, Session } }: { readonly entry: Entry }) {
+function Facts({ entry: { ModifyIndex, Session } }: { readonly entry: KvEntryJson }) {
   return (
     <p class="faint">
       {words.revision(ModifyIndex)}

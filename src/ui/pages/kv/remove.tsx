@@ -1,15 +1,15 @@
+import type { KvEntryJson } from '../../../model/api/data.js'
 import { read, withQuery } from '../../api.js'
 import { datacenter } from '../../route.js'
 import { ConfirmedAction, type Confirmation } from '../../components/action.js'
 import { texts } from '../../texts.js'
 import { deleteKeys } from './delete-keys.js'
 import { pathOf } from './path.js'
-import type { Entry } from './write.js'
 
 const { kv: words } = texts
 
 /** Deletes the version of a key that was current when the dialog opened. */
-export function RemoveKey({ entry, onDone }: { readonly entry: Entry; readonly onDone: () => void }) {
+export function RemoveKey({ entry, onDone }: { readonly entry: KvEntryJson; readonly onDone: () => void }) {
   const dc = datacenter.value
   const prepare = (): Confirmation => ({
     title: words.removeConfirm(entry.Key),
@@ -28,7 +28,7 @@ export function RemoveKey({ entry, onDone }: { readonly entry: Entry; readonly o
 export function RemoveBelow({ prefix }: { readonly prefix: string }) {
   const dc = datacenter.value
   const prepare = async (): Promise<Confirmation> => {
-    const found = await read<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(prefix)}?recurse`, { dc }))
+    const found = await read<readonly KvEntryJson[]>(withQuery(`/v1/kv/${pathOf(prefix)}?recurse`, { dc }))
     // A path that was normalized on its way returns other keys.
     const entries = found.filter(({ Key }) => Key.startsWith(prefix))
     const locked = entries.filter(({ Session }) => Session !== undefined).map(({ Key }) => Key)
@@ -49,7 +49,7 @@ export function RemoveBelow({ prefix }: { readonly prefix: string }) {
 }
 
 /** Returns the folders that the list shows for a prefix, each with the number of its keys. */
-function foldersOf(entries: readonly Entry[], prefix: string): readonly string[] {
+function foldersOf(entries: readonly KvEntryJson[], prefix: string): readonly string[] {
   const counts = new Map<string, number>()
   for (const { Key } of entries) {
     const folder = Key.slice(0, Key.indexOf('/', prefix.length) + 1)

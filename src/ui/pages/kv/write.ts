@@ -5,13 +5,6 @@ import { transact } from './transaction.js'
 
 const { kv: words } = texts
 
-export interface Entry {
-  readonly Key: string
-  readonly Value: string | null
-  readonly ModifyIndex: number
-  readonly Session?: string
-}
-
 /** Decodes a base64 value from the API. Returns undefined if it is not valid UTF-8. */
 export function textOf(value: string | null): string | undefined {
   const bytes = Uint8Array.from(atob(value ?? ''), letter => letter.charCodeAt(0))

@@ -1,11 +1,13 @@
-export interface EndpointRow {
+// The responses of `/v1/agent/dns` and `/v1/internal/ui/dns`.
+
+export interface EndpointJson {
   readonly Address: string
   readonly Port: number
   readonly Weight: number
 }
 
 /** An instance that a name selects. */
-export interface SelectedInstance {
+export interface SelectedInstanceJson {
   readonly Node: string
   readonly ID: string
   readonly Service: string
@@ -14,7 +16,7 @@ export interface SelectedInstance {
   /** The query types that get a record for it. */
   readonly Types: readonly string[]
   /** Null if it is in no A or AAAA answer. */
-  readonly Endpoint: EndpointRow | null
+  readonly Endpoint: EndpointJson | null
   /** Set if it is unhealthy, and selected because of `dns_config.serve_critical`. */
   readonly LastResort?: true
   /** Set if `dns_config.prefer` leaves it out of address answers: `node`, `zone` or `region`. */
@@ -24,7 +26,7 @@ export interface SelectedInstance {
 }
 
 /** `/v1/agent/dns/verdict`: what the agent's DNS server answers for a name, as far as the token may know. */
-export interface DnsVerdict {
+export interface DnsVerdictJson {
   readonly Name: string
   readonly Domain: string
   /** `service`, `query`, `node`, `reverse`, `address`, `outside`, `unknown` or `invalid`. */
@@ -35,14 +37,39 @@ export interface DnsVerdict {
   /** '' for the agent's own. */
   readonly Datacenter: string
   readonly InDNS: boolean | null
-  /** Why the catalog does not decide; `older-agent` and `query-token` never come from an agent. */
-  readonly Cause: '' | 'permission' | 'disabled' | 'token' | 'no-data' | 'recursors' | 'older-agent' | 'query-token'
+  /** Why the catalog does not decide. `query-token` never comes from an agent: `muster explain` finds it out. */
+  readonly Cause: '' | 'permission' | 'disabled' | 'token' | 'no-data' | 'recursors' | 'query-token'
   /** -1 if no server has confirmed the data since the agent started. */
   readonly AgeSeconds: number
-  readonly Instances: readonly SelectedInstance[]
+  readonly Instances: readonly SelectedInstanceJson[]
   /** The value of `dns_config.serve_critical`, while it changes an answer. */
   readonly ServeCritical?: true | string
   /** Set if `dns_config.weighted` draws one instance for each address answer. */
   readonly Weighted?: true
   readonly Warnings?: readonly { readonly Cause: string; readonly Remedy: string }[]
+}
+
+/** `/v1/agent/dns` */
+export interface AgentDnsJson {
+  readonly Node: string
+  readonly Enabled: boolean
+  readonly Domain: string
+  readonly OnlyPassing: boolean
+  readonly Token?: {
+    readonly Valid: boolean
+    readonly AccessorID: string
+    readonly DeniedServices: readonly string[]
+    readonly DeniedNodes: readonly string[]
+  }
+}
+
+/** `/v1/internal/ui/dns` */
+export interface DnsLookupJson {
+  readonly Code: string
+  readonly Records: readonly {
+    readonly Name: string
+    readonly Type: string
+    readonly TTL: number
+    readonly Data: string
+  }[]
 }
