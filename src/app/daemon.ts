@@ -103,10 +103,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const { settings, persistence } = config
   const log = logs.root
 
-  const writes = new WriteProblems(writeLocations(settings), clock, log.child('agent'))
-  closers.add('failed writes', () => {
-    writes.close()
-  })
+  const writes = closers.own('failed writes', new WriteProblems(writeLocations(settings), clock, log.child('agent')))
 
   // The node's identity. Server code is loaded now, not on first use: an upgrade may remove a running agent's files.
   const server = settings.engine === 'none' ? undefined : await import('./roles/open-server.js')
@@ -115,7 +112,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const singleServerStore = isSingleServer(settings)
     ? await server?.openSingleServerStore(settings, log.child('store'))
     : undefined
-  if (singleServerStore !== undefined) closers.add('store', () => singleServerStore.close())
+  if (singleServerStore !== undefined) closers.own('store', singleServerStore)
   // Read after opening the store, which fails if another agent owns the directory.
   const nodeId = resolveNodeId(settings)
 
@@ -125,9 +122,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const beforeFailure = (): void => gate?.readDisk()
   const denials = openDenials(clock, log.child('acl'))
   const certificates = new AgentCertificates(settings, { clock, metrics, onChange: () => running?.namedFilesChanged() })
-  closers.add('certificates', () => {
-    certificates.close()
-  })
+  closers.own('certificates', certificates)
   const tokens = new AgentTokens(settings, log.child('acl'))
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
   const rpc = await openAgentRpc(settings, { clock, log, metrics, closers, denials, identity: identities.agent })
@@ -316,7 +311,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   }
   const listeners = new ClientListeners({ settings, dns, http, clock, log, onResolved })
   problems.add(listeners.problems)
-  closers.add('listeners', () => listeners.close())
+  closers.own('listeners', listeners)
   closers.onClosing(() => {
     // A server that has just found its copy damaged must not end its blocking queries with results from that copy.
     if (options.history.isDamaged !== true || role.forward.servers !== undefined) return
@@ -326,29 +321,23 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   await listeners.start(options.isService)
   await role.start()
   const memberLog = logMembers({ self: nodeId, membership, catalog, clock, log: log.child('cluster') })
-  closers.add('log of members', () => {
-    memberLog.close()
-  })
+  closers.own('log of members', memberLog)
   persistRole(settings)
   const name = retainName({ settings, nodeId, tokens, load: deps.load, restart, clock, log }, role)
-  closers.add('node name', () => {
-    name.close()
-  })
-  closers.add('agent', () => agent.close())
-  closers.add('gate', () => {
-    gate.close()
-  })
+  closers.own('node name', name)
+  closers.own('agent', agent)
+  closers.own('gate', gate)
   gate.start()
   serveOwnHealth(deps, { agent, role, dns, http })
   watchKeyUse(deps, { agent, membership, catalog })
   await startAgent(agent, role, log.child('agent'))
 
   // Watches and templates start last, because they use the HTTP API.
-  closers.add('watches', () => watches.close())
-  if (remoteExec !== undefined) closers.add('jobs of other agents', () => remoteExec.close())
+  closers.own('watches', watches)
+  if (remoteExec !== undefined) closers.own('jobs of other agents', remoteExec)
   watches.start()
   tokenAudit?.start()
-  closers.add('templates', () => templates.close())
+  closers.own('templates', templates)
   templates.start()
   closers.add('last results of checks', () => {
     gate.flush()

@@ -13,8 +13,6 @@ export function openTokenAudit(
   if (lookup === undefined) return undefined
   const audit = new TokenAudit({ uses: () => tokenUses(agent, tokens), lookup, clock, random, log: log.child('acl') })
   problems.addFurther(unknownTokenProblems(audit))
-  closers.add('token audit', () => {
-    audit.close()
-  })
+  closers.own('token audit', audit)
   return audit
 }

@@ -32,7 +32,5 @@ export function serveOwnHealth(
       await pause(clock, pollIntervalMs, closed)
     }
   })
-  closers.add('own health', () => {
-    task.close()
-  })
+  closers.own('own health', task)
 }

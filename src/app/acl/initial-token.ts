@@ -46,9 +46,7 @@ export function startInitialTokenTask(deps: InitialTokenDeps, catalog: Catalog):
       await pause(clock, pollIntervalMs, closed)
     }
   })
-  closers.add('initial token', () => {
-    task.close()
-  })
+  closers.own('initial token', task)
 }
 
 async function publish({ settings, load, nodeId, clock }: InitialTokenDeps, catalog: Catalog): Promise<void> {

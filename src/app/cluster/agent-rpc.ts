@@ -129,9 +129,7 @@ function openClients(
       ...(proves && { prove: key.prove }),
       ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
     })
-    closers.add(`calls to ${trusted}`, () => {
-      client.close()
-    })
+    closers.own(`calls to ${trusted}`, client)
     return client
   }
   const asClientAgent = open('servers', guard, false)
@@ -183,6 +181,6 @@ async function listen(
   if (identity.keyring !== undefined) registerKeyringHandlers(server, identity.keyring)
   else if (identity.keysChanged !== undefined) registerKeylessHandlers(server, identity.keysChanged)
   await server.start()
-  closers.add('cluster ports', () => server.close())
+  closers.own('cluster ports', server)
   return server
 }

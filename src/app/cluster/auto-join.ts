@@ -15,8 +15,6 @@ export function openAutoJoin(
   if (entries.length === 0) return { addresses, autoJoin: undefined }
   const scopedLog = log.child(scope === 'lan' ? 'cluster' : 'wan')
   const autoJoin = new AutoJoin({ entries, interval, env: process.env, secrets, clock, random, log: scopedLog })
-  closers.add(`auto-join (${scope})`, () => {
-    autoJoin.close()
-  })
+  closers.own(`auto-join (${scope})`, autoJoin)
   return { addresses, autoJoin }
 }

@@ -23,8 +23,6 @@ export function openCoordinates(
     random,
     log: log.child('coordinates'),
   })
-  closers.add('coordinates', () => {
-    coordinates.close()
-  })
+  closers.own('coordinates', coordinates)
   return coordinates
 }

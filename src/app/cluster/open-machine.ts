@@ -39,9 +39,7 @@ export function openMachine(deps: MachineDeps): Machine {
     },
   })
   problems.add(watch.problems)
-  closers.add('address watch', () => {
-    watch.close()
-  })
+  closers.own('address watch', watch)
   watch.start()
   const manifests = new ManifestReader(config.settings.nodeName, config.paths, () => {
     const { settings = config.settings, lastReload } = agent() ?? {}

@@ -39,10 +39,7 @@ function openLazily(
     open: datacenter => {
       const known = remotes.get(datacenter)
       if (known !== undefined) return known
-      const views = rateLimited.open(datacenter, optionsFor(datacenter))
-      closers.add(`views of ${datacenter}`, () => {
-        views.close()
-      })
+      const views = closers.own(`views of ${datacenter}`, rateLimited.open(datacenter, optionsFor(datacenter)))
       const dedupLog = new DeduplicatingLog(log, clock)
       const catalog = Catalog.openDeferred({
         store: Promise.resolve(views.store),
@@ -54,9 +51,7 @@ function openLazily(
           })
         },
       })
-      closers.add(`catalog of ${datacenter}`, () => {
-        catalog.close()
-      })
+      closers.own(`catalog of ${datacenter}`, catalog)
       const remote: DatacenterViews = {
         catalog,
         views,

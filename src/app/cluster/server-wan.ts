@@ -44,9 +44,7 @@ export function openWan(deps: ClusterDeps, catalog: Catalog, membership: () => C
     random,
     log: log.child('wan'),
   })
-  closers.add('WAN', () => {
-    wan.close()
-  })
+  closers.own('WAN', wan)
   deps.problems.add(() => wan.failovers.problems())
   return wan
 }

@@ -25,9 +25,7 @@ export function openCopier(deps: RoleDeps, catalog: Catalog, files: ChangeFiles,
     return { bytes: bytes.toString('base64') }
   })
   problems.add(copier.problems)
-  closers.add('copies of change logs', () => {
-    copier.close()
-  })
+  closers.own('copies of change logs', copier)
   return copier
 }
 

@@ -112,6 +112,6 @@ function persistViews(
     dnsToken: () => tokens.dns,
   })
   persisted.start()
-  closers.add('persisted views', () => persisted.close())
+  closers.own('persisted views', persisted)
   return persisted
 }

@@ -74,8 +74,7 @@ export async function clientRole(deps: RoleDeps, { persistence, restart }: Clone
 /** Opens the server pool with the servers known at the last shutdown. */
 async function openPool(deps: RoleDeps): Promise<ServerPool> {
   const { settings, nodeId, tokens, rpc, clock, random, log, closers } = deps
-  const file = serversFile(settings.dataDir, clock, log.child('cluster'))
-  closers.add('list of servers', () => file.close())
+  const file = closers.own('list of servers', serversFile(settings.dataDir, clock, log.child('cluster')))
   const known = await file.read()
   const pool = new ServerPool({
     agentId: nodeId,
@@ -108,7 +107,7 @@ function openMembership(
   const self = () => selfInfo(settings, nodeId, rpc.server)
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
   const knownAddresses = new KnownAddresses({ dataDir, clock, random, log: log.child('cluster') })
-  closers.add('known addresses', () => knownAddresses.close())
+  closers.own('known addresses', knownAddresses)
   const restartAsAnother = (): void => {
     membership.cancelHeartbeats()
     restart()
@@ -139,7 +138,7 @@ function openMembership(
     random,
     log: log.child('cluster'),
   })
-  closers.add('membership', () => membership.close())
+  closers.own('membership', membership)
   deps.problems.add(() => membership.problems())
   return membership
 }

@@ -59,6 +59,6 @@ export function openEnroller(role: AgentRole, deps: RoleDeps, { config, restart 
     log,
   })
   problems.add(() => enroller.problems())
-  closers.add('enrollment', () => enroller.close())
+  closers.own('enrollment', enroller)
   return enroller
 }

@@ -34,7 +34,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
     connection,
     sharedPeers(deps, () => catalog),
   )
-  deps.closers.add('store', () => store.close())
+  deps.closers.own('store', store)
   const catalog: Catalog = openSharedCatalog(deps, Promise.resolve(store))
   const quorum = openQuorum(deps, catalog)
   const readiness = readinessSourceFrom(deps, () => ({

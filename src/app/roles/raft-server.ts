@@ -82,7 +82,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMa
     isDamaged: id => (id === nodeId ? damage.isDamaged : damagedTag in (catalog.members.get(id)?.tags ?? {})),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
   })
-  closers.add('formation', () => formation.close())
+  closers.own('formation', formation)
   // If autopilot removed this server while the other components close, it would join again with its lost address.
   closers.onClosing(() => {
     if (deps.machine.hasMoved?.() === true) formation.close().catch(() => undefined)
@@ -149,9 +149,7 @@ function startFailover(deps: RoleDeps, formation: OpenedFormation, process: Etcd
     log: log.child('cluster'),
   })
   rpc.server.setFailover(failover)
-  closers.add('failover', () => {
-    failover.close()
-  })
+  closers.own('failover', failover)
 }
 
 function registerRaftMetrics({ metrics }: RoleDeps, formation: OpenedFormation): void {

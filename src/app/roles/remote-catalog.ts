@@ -35,13 +35,8 @@ export async function openRemoteCatalog(deps: RoleDeps, pool: ServerPool): Promi
     // The server learns of a revocation before this agent's token cache does.
     onDenied: () => permissions?.refreshSoon(deps.tokens.dns),
   })
-  closers.add('views', () => {
-    views.close()
-  })
-  const catalog = await Catalog.open({ store: views.store, clock })
-  closers.add('catalog', () => {
-    catalog.close()
-  })
+  closers.own('views', views)
+  const catalog = closers.own('catalog', await Catalog.open({ store: views.store, clock }))
   const { persisted, dns, localEntries } = openClientDns(deps, { pool, views, permissions, rpcLimiter })
   const role: RemoteCatalog['role'] = {
     catalog,
@@ -90,9 +85,7 @@ function openPermissions(
   const permissions = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
   rpc.access.setResolver(permissions)
   const reports = new DenialReporter({ pool, secretOf: accessor => permissions.secretOf(accessor), clock })
-  closers.add('denial reports', () => {
-    reports.close()
-  })
+  closers.own('denial reports', reports)
   denials.setListener(reports.add)
   return permissions
 }

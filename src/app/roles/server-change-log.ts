@@ -21,7 +21,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   const copier = isCopied ? openCopier(deps, catalog, files, changeLog) : undefined
   if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
   problems.add(changeLog.problems)
-  closers.add('change log', () => changeLog.close())
+  closers.own('change log', changeLog)
   // With Raft, a previous server with the same name does not count, because its removal is already recorded as a gap.
   const wasServer = catalog.whenLoaded.then(
     () =>

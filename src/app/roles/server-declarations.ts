@@ -19,9 +19,7 @@ export function openDeclarations(deps: RoleDeps, catalog: Catalog, references: R
     { declared: load.declared, files: load.files, settings, isExplicit: false },
   )
   problems.add(caller => declarations.problems(caller))
-  closers.add('declarations', () => {
-    declarations.close()
-  })
+  closers.own('declarations', declarations)
   return declarations
 }
 

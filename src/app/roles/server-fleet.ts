@@ -44,9 +44,7 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
       problems.report(clock)
     }
   })
-  deps.closers.add('problem reports', () => {
-    reporting.close()
-  })
+  deps.closers.own('problem reports', reporting)
   const calls = new ServerCalls(deps, catalog)
   const local = (withClients: boolean): ServerReports => {
     const report = problems.report(clock)

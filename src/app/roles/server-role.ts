@@ -80,10 +80,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const { catalog, changeLog, store, isStoreFailing, lastContact = () => 0 } = backend
   const isSingleServer = store === 'single-server'
   // Only servers decide that something has failed, so only they need to know whether they were stalled.
-  const stalls = new StallClock(clock)
-  closers.add('stall clock', () => {
-    stalls.close()
-  })
+  const stalls = closers.own('stall clock', new StallClock(clock))
   const clusterId = new ServerClusterId(deps, catalog)
 
   // The membership depends on the WAN and the leader's tasks, which in turn read the membership. The cycle is safe,
@@ -151,7 +148,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       ...(backend.leaderTasks ?? []),
     ],
   })
-  closers.add('membership', () => membership.close())
+  closers.own('membership', membership)
   problems.add(
     overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
     rejectionProblems(() => membership.rejection, settings.nodeName),
@@ -165,9 +162,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
 
   // The coordinates of this server and of the client agents are written in batches.
   const batch = createCoordinateBatch({ catalog, server: rpc.server, clock, log: log.child('coordinates') })
-  closers.add('batch of coordinates', () => {
-    batch.close()
-  })
+  closers.own('batch of coordinates', batch)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
     return Promise.resolve()

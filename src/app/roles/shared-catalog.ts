@@ -29,9 +29,7 @@ export function openSharedCatalog(
       dedupLog.log('warn', 'the catalog cannot be loaded yet', errorMessage(error), { error: errorMessage(error) })
     },
   })
-  closers.add('catalog', () => {
-    catalog.close()
-  })
+  closers.own('catalog', catalog)
   return catalog
 }
 
@@ -51,9 +49,7 @@ export function readinessSourceFrom(
 export function openQuorum({ clock, closers }: RoleDeps, catalog: Catalog): QuorumMonitor {
   const quorum = new QuorumMonitor({ probe: () => catalog.barrier({ requireQuorum: true }), clock })
   quorum.start()
-  closers.add('questions to the majority', () => {
-    quorum.close()
-  })
+  closers.own('questions to the majority', quorum)
   return quorum
 }
 

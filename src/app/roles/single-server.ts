@@ -16,9 +16,7 @@ import { writeAtStart } from './write-at-start.js'
 export async function singleServerBackend(deps: RoleDeps, store: Store): Promise<ServerBackend> {
   const { settings, clock, log, problems, closers } = deps
   const catalog = await Catalog.open({ store, quota: store.quota, clock, onUnreadable: logUnreadableEntry(log) })
-  closers.add('catalog', () => {
-    catalog.close()
-  })
+  closers.own('catalog', catalog)
   const readiness = singleServerReadiness(store)
   problems.add(() => quotaProblems(store, path.resolve(settings.dataDir, storeFolder)))
   return {

@@ -34,7 +34,5 @@ export async function writeAtStart(
       onFatal(error instanceof MusterError ? error : new MusterError('STORE_FAILED', errorMessage(error)))
     }
   })
-  closers.add('writes of the start', () => {
-    retries.close()
-  })
+  closers.own('writes of the start', retries)
 }

@@ -16,6 +16,12 @@ export class Closers {
     this.#resources.push({ name, close })
   }
 
+  /** Returns the resource, which closes with the others. */
+  own<Resource extends { close(): unknown }>(name: string, resource: Resource): Resource {
+    this.add(name, () => resource.close())
+    return resource
+  }
+
   /** The listener is called before any resource is closed. */
   onClosing(listener: () => void): void {
     this.#listeners.push(listener)

@@ -17,7 +17,7 @@ void t.test("a server's problem ages before the status is first requested", asyn
     problems,
     clock,
     rpc: { server: { handle: ignore } },
-    closers: { add: ignore },
+    closers: { own: ignore },
   }
   const collect = openFleet(deps as never, { catalog, snapshots: { ageSeconds: NaN } } as never)
   problems.add(() => [{ code: 'export-failing', subject: '', cause: '', remedy: '' }])

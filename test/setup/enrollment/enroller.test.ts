@@ -70,7 +70,7 @@ async function open(
     tokens: secrets,
     rpc: { server: rpc },
     problems: new Set(),
-    closers: { add: (_name: string, close: () => Promise<void>) => t.teardown(close) },
+    closers: { own: (_name: string, resource: { close(): Promise<void> }) => t.teardown(() => resource.close()) },
     clock: systemClock,
     random: () => 0.5,
     log: new RecordingLog(),
