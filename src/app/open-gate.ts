@@ -1,4 +1,4 @@
-import { checkDigest, observeInstances, type Agent, type Persistence } from '../agent/index.js'
+import { checkDigest, observeInstances, type Agent } from '../agent/index.js'
 import { CheckObserver, GateRunner } from '../deploy/gate/index.js'
 import type { TokenAudit } from './acl/token-audit.js'
 import type { DeclaredTemplates } from './consumers/declared-templates.js'
@@ -11,24 +11,24 @@ interface GateComponents {
   readonly templates: DeclaredTemplates
   readonly watches: DeclaredWatches
   readonly tokenAudit: TokenAudit | undefined
-  readonly persistence: Persistence
 }
 
 /** Connects the gate of deployments to the components that it observes. */
 export function openGate(
-  { problems, clock, metrics, log }: RoleDeps,
-  { agent, role, templates, watches, tokenAudit, persistence }: GateComponents,
+  { config, problems, clock, metrics, log }: RoleDeps,
+  { agent, role, templates, watches, tokenAudit }: GateComponents,
 ): GateRunner {
+  const externalChecks = role.kind === 'client' ? undefined : role.externalChecks
   const gate = new GateRunner({
     agent,
     role,
     templates,
     tokenAudit,
-    observer: new CheckObserver({ agent, watches, templates, externalChecks: role.externalChecks }),
+    observer: new CheckObserver({ agent, watches, templates, externalChecks }),
     instances: () => observeInstances(agent),
     digestOf: id => checkDigest(agent, id),
     problems,
-    persistence,
+    persistence: config.persistence,
     clock,
     metrics,
     log: log.child('config'),

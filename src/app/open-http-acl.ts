@@ -1,15 +1,16 @@
 import { collectDenials } from '../cluster/index.js'
 import type { HttpServerOptions } from '../http/index.js'
 import { providerFetch, Logins } from '../acl/auth/index.js'
-import type { AgentRole, RoleDeps } from './roles/role.js'
+import { type AgentRole, type RoleDeps, hasOwnCatalog } from './roles/role.js'
 import { LocalCredentialFile } from './acl/local-credential-file.js'
 
 /** Returns the HTTP server's ACL options; empty if ACLs are disabled. */
 export function openHttpAcl(
-  { catalog, permissions, callers }: AgentRole,
+  role: AgentRole,
   { settings, nodeId, rpc, tokens, denials, clock, log, closers }: RoleDeps,
 ): Pick<HttpServerOptions, 'acl' | 'access'> {
   const { acl, datacenter } = settings
+  const { catalog, callers } = role
   if (callers === undefined) return {}
   const localCredential =
     settings.dataDir === '' ? undefined : new LocalCredentialFile(settings.dataDir, log.child('acl'))
@@ -18,7 +19,7 @@ export function openHttpAcl(
   closers.add('local credential', () => localCredential?.remove())
   const access = { permissions: callers, tokens, nodeName: settings.nodeName, denials, localCredential }
   // Only servers handle the ACL endpoints themselves.
-  if (permissions === undefined) return { access }
+  if (!hasOwnCatalog(role) || role.permissions === undefined) return { access }
   const closing = new AbortController()
   closers.add('logins', () => {
     closing.abort()
@@ -26,7 +27,7 @@ export function openHttpAcl(
   const { defaultPolicy, downPolicy } = acl
   return {
     acl: {
-      permissions,
+      permissions: role.permissions,
       logins: new Logins({ catalog, datacenter, providerFetch, clock, closing: closing.signal }),
       collectDenials: accessor =>
         collectDenials(

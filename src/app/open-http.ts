@@ -1,64 +1,73 @@
 import { lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../http/index.js'
 import type { EnrollingRole } from './roles/enrolling-role.js'
-import type { RoleDeps } from './roles/role.js'
+import { type RoleDeps, hasOwnCatalog } from './roles/role.js'
 import { openWebUi } from './web-ui-files.js'
+import type { Agent } from '../agent/index.js'
+import type { ServerCode } from './open-role-deps.js'
+import { openHttpAcl } from './open-http-acl.js'
 
-type ComponentName =
-  | 'agent'
-  | 'membership'
-  | 'acl'
-  | 'access'
-  | 'init'
-  | 'certificates'
-  | 'templates'
-  | 'logs'
-  | 'stopAgent'
-  | 'internalEvents'
-
-interface HttpComponents extends Pick<HttpServerOptions, ComponentName> {
+interface HttpComponents extends Pick<HttpServerOptions, 'membership' | 'templates' | 'internalEvents'> {
+  readonly agent: Agent
   readonly dns: DnsServer
+  readonly server: ServerCode | undefined
 }
 
 /** Creates the HTTP server, with the features that the role provides. It does not listen yet. */
 export function openHttp(deps: RoleDeps, role: EnrollingRole, components: HttpComponents): HttpServer {
-  const { settings, rpc, clock, random, metrics, problems } = deps
-  const { dns } = components
+  const { config, settings, rpc, restart, logs, clock, random, log, metrics, problems } = deps
+  const { agent, membership, dns, templates, internalEvents, server } = components
+  const { acl, access } = openHttpAcl(role, deps)
+  const init =
+    server
+    && new server.ClusterInit({
+      config,
+      agent,
+      membership,
+      identity: deps.identities.agent,
+      rpcServer: rpc.server,
+      localCredential: access?.localCredential,
+      restart,
+      clock,
+      log,
+    })
   return createHttpServer({
     settings,
+    logs,
     metrics,
     clock,
     random,
     problems,
     webUi: openWebUi(settings),
     clusterPort: rpc.server.ports.lan,
+    certificates: deps.certificates.https,
+    stopAgent: deps.stopOnCommand,
 
     catalog: role.catalog,
-    alwaysCurrent: role.alwaysCurrent,
+    // Only in a cluster can a server's own copy lack a write that another server has acknowledged.
+    alwaysCurrent: role.kind !== 'cluster-server',
     forward: role.forward,
     readiness: role.readiness,
-    ...(role.lastContact && { lastContact: role.lastContact }),
     coordinates: role.coordinates,
-    datacenters: role.datacenters,
-    keyrings: role.keyrings,
-    eventFeed: role.eventFeed,
-    declarations: role.declarations,
-    externalChecks: role.externalChecks,
     enroll: role.enroll,
-    joinTokens: role.joinTokens,
-    changeLog: role.changeLog,
-    fleet: role.fleet,
+    ...(hasOwnCatalog(role) ? { lastContact: role.lastContact } : { eventFeed: role.eventFeed }),
+    ...(role.kind !== 'client' && {
+      datacenters: role.datacenters,
+      keyrings: role.keyrings,
+      declarations: role.declarations,
+      externalChecks: role.externalChecks,
+      joinTokens: role.joinTokens,
+      changeLog: role.changeLog,
+      fleet: role.fleet,
+    }),
 
-    agent: components.agent,
-    membership: components.membership,
-    acl: components.acl,
-    access: components.access,
-    init: components.init,
-    certificates: components.certificates,
-    templates: components.templates,
-    logs: components.logs,
-    stopAgent: components.stopAgent,
-    internalEvents: components.internalEvents,
+    agent,
+    membership,
+    acl,
+    access,
+    init,
+    templates,
+    internalEvents,
 
     lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
     dnsQueries: () => dns.totalQueries,

@@ -3,13 +3,14 @@ import type { DnsServer } from '../dns/index.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
 import { untilClosed } from '../lib/async/until-closed.js'
-import type { AgentRole, RoleDeps } from './roles/role.js'
+import { type AgentRole, type RoleDeps, hasOwnCatalog } from './roles/role.js'
 
-interface Components {
+/** The agent and its role, and the interfaces that serve them. */
+export interface ServedParts {
   readonly agent: Agent
-  readonly role: Pick<AgentRole, 'catalog' | 'viewedCatalogs'>
-  readonly dns: Pick<DnsServer, 'clearCache'>
-  readonly http: Pick<HttpServer, 'clearCache'>
+  readonly role: AgentRole
+  readonly dns: DnsServer
+  readonly http: HttpServer
 }
 
 const pollIntervalMs = 500
@@ -17,14 +18,14 @@ const pollIntervalMs = 500
 /** While the agent's changes do not reach the catalog, lets its readers see the local state of its instances. */
 export function serveOwnHealth(
   { clock, closers }: Pick<RoleDeps, 'clock' | 'closers'>,
-  { agent, role, dns, http }: Components,
+  { agent, role, dns, http }: ServedParts,
 ): void {
   const task = untilClosed(async closed => {
     let wasBehind = false
     while (!closed.aborted) {
       const own = isAheadOfCatalog(agent) ? ownHealth(agent) : undefined
       if (own !== undefined || wasBehind) {
-        const catalogs = [role.catalog, ...(role.viewedCatalogs?.() ?? [])]
+        const catalogs = [role.catalog, ...(hasOwnCatalog(role) ? [] : role.viewedCatalogs())]
         const changes = catalogs.map(({ health }) => health.correct(own))
         if (changes.includes(true)) for (const server of [dns, http]) server.clearCache()
       }

@@ -26,8 +26,8 @@ interface RetainNameDeps {
 interface Role {
   readonly catalog: Catalog
   readonly membership: Membership
-  /** Absent if ACLs are disabled. */
-  readonly callers?: RpcTokenResolver
+  /** Undefined if ACLs are disabled. */
+  readonly callers: RpcTokenResolver | undefined
 }
 
 const checkIntervalMs = 1000

@@ -1,5 +1,5 @@
 import os from 'node:os'
-import { findProtected, isAdvisory, statusReport, type AgentApi } from '../../agent/index.js'
+import { findProtected, isAdvisory, statusReport, type AgentApi, type Agent } from '../../agent/index.js'
 import type { Machine, Membership } from '../../cluster/index.js'
 import { dnsSettingsOf, machineInterfaces, type NamedAddress } from '../../config/index.js'
 import { ManifestReader } from '../../deploy/manifest/index.js'
@@ -11,16 +11,19 @@ import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
 interface MachineDeps
   extends Pick<ClusterDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'clock' | 'log'> {
-  /** Returns undefined until the agent exists, as does `membership`. */
-  readonly agent: () => AgentApi | undefined
-  readonly membership: () => Membership | undefined
   readonly restartAtNewAddress: () => void
   readonly config: Pick<StartConfig, 'settings' | 'paths' | 'preview'>
 }
 
+/** Each is set once it exists. */
+export interface RunningParts {
+  agent?: Agent
+  membership?: Membership
+}
+
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
-export function openMachine(deps: MachineDeps): Machine {
-  const { config, agent, membership, history, clock, problems, closers } = deps
+export function openMachine(deps: MachineDeps, running: RunningParts): Machine {
+  const { config, history, clock, problems, closers } = deps
   let hasMoved = false
   const watch = new AddressWatch({
     history,
@@ -32,7 +35,7 @@ export function openMachine(deps: MachineDeps): Machine {
       deps.restartAtNewAddress()
     },
     addresses: isComplete => (isComplete ? machineInterfaces() : runningAddresses()),
-    sourceAddress: () => addressTowardPeers(membership(), config.settings.nodeName),
+    sourceAddress: () => addressTowardPeers(running.membership, config.settings.nodeName),
     preview: addressChoice => {
       const { mayStart, settings } = config.preview({ addressChoice })
       return mayStart ? settings : undefined
@@ -42,26 +45,17 @@ export function openMachine(deps: MachineDeps): Machine {
   closers.own('address watch', watch)
   watch.start()
   const manifests = new ManifestReader(config.settings.nodeName, config.paths, () => {
-    const { settings = config.settings, lastReload } = agent() ?? {}
+    const { settings = config.settings, lastReload } = running.agent ?? {}
     return { Running: dnsSettingsOf(settings), AfterRestart: dnsSettingsOf(settings, lastReload?.needsRestart) }
   })
   return {
     bootId: platform.bootId(),
     isAddressLost: () => watch.isLost,
     hasMoved: () => hasMoved,
-    statusReport: () => {
-      const running = agent()
-      return running && statusReport(running)
-    },
-    findProtected: entries => {
-      const running = agent()
-      return running && findProtected(running, entries)
-    },
+    statusReport: () => running.agent && statusReport(running.agent),
+    findProtected: entries => running.agent && findProtected(running.agent, entries),
     readManifest: () => manifests.read(),
-    servicesOf: id => {
-      const running = agent()
-      return running === undefined ? [] : servicesOf(running, id)
-    },
+    servicesOf: id => (running.agent === undefined ? [] : servicesOf(running.agent, id)),
   }
 }
 

@@ -7,7 +7,7 @@ import { report, unusableValue, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
 import { assertKeyUsable } from '../startup/keyring-file.js'
-import { startDaemon, type Daemon, type DaemonOptions } from '../daemon.js'
+import { startDaemon, type Daemon } from '../daemon.js'
 import { revertToSingleServer, isClusterOnlyError } from '../roles/revert-to-single-server.js'
 import { MoveFailures } from '../roles/move-failures.js'
 import { warnIfDataDirShared } from '../startup/data-dir.js'
@@ -19,6 +19,7 @@ import { Lifecycle, withRestarts } from './lifecycle.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
 import { ignoreOutputErrors } from '../../lib/process/standard-streams.js'
+import type { ProcessDeps } from '../roles/role.js'
 
 /** Where the agent writes before its log is open. */
 export interface DaemonIo {
@@ -63,9 +64,8 @@ async function dryRun(flags: ParsedFlags, io: DaemonIo): Promise<number> {
 }
 
 /** State that survives an in-process restart. */
-interface ProcessState extends Pick<DaemonOptions, 'history'> {
+interface ProcessState extends Pick<ProcessDeps, 'history' | 'moveFailures'> {
   readonly manager: ServiceManager
-  readonly moveFailures: MoveFailures
 }
 
 /** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart. */
@@ -92,7 +92,6 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
     if (settings.pidFile !== '') removePidFile = writePidFile(settings.pidFile)
     warnIfScriptChecksExposed(settings, logs)
     warnIfDataDirShared(settings.dataDir, logs.root.child('agent'))
-    const { stop, stopOnCommand, restart, restartAtNewAddress, onFatal } = controlsOf(lifecycle, io)
     const daemon = await startDaemon({
       config,
       logs,
@@ -101,11 +100,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
       isService: manager.isPresent,
       clock: systemClock,
       random: Math.random,
-      stop,
-      stopOnCommand,
-      restart,
-      restartAtNewAddress,
-      onFatal,
+      ...controlsOf(lifecycle, io),
     })
     started = true
     // A start that fails because an agent is running must not delete that agent's log.
@@ -131,7 +126,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
 const controlsOf = (
   lifecycle: Lifecycle,
   io: DaemonIo,
-): Pick<DaemonOptions, 'stop' | 'stopOnCommand' | 'restart' | 'restartAtNewAddress' | 'onFatal'> => ({
+): Pick<ProcessDeps, 'stop' | 'stopOnCommand' | 'restart' | 'restartAtNewAddress' | 'onFatal'> => ({
   stop: () => {
     lifecycle.requestStop('left')
   },

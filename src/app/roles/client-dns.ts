@@ -13,7 +13,7 @@ import { DnsPermissions } from '../../dns/index.js'
 import type { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { recordDnsDenial } from '../acl/acl-denials.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { RoleDeps, RemoteCatalogParts } from './role.js'
 import { clientRemoteViews } from '../cluster/remote-views.js'
 
 interface ClientDnsDeps {
@@ -28,7 +28,7 @@ interface ClientDnsDeps {
 export function openClientDns(
   deps: RoleDeps,
   { pool, views, permissions, rpcLimiter }: ClientDnsDeps,
-): Required<Pick<AgentRole, 'dns' | 'localEntries'>> & { readonly persisted: PersistedViews | undefined } {
+): Pick<RemoteCatalogParts, 'dns' | 'localEntries'> & { readonly persisted: PersistedViews | undefined } {
   const { settings, tokens, denials, clock } = deps
   const token = (): string => tokens.dns
   const onDenied = recordDnsDenial(denials)
@@ -77,7 +77,7 @@ function localEntries(
   { settings, machine }: RoleDeps,
   agent: AgentApi,
   { pool, views, mayUseCache }: Pick<ClientDnsDeps, 'pool' | 'views'> & { readonly mayUseCache: () => boolean },
-): ReturnType<NonNullable<AgentRole['localEntries']>> {
+): ReturnType<RemoteCatalogParts['localEntries']> {
   const isOwn = ({ node }: Instance): boolean => sameName(node.node, settings.nodeName)
   return {
     get isCutOff() {

@@ -12,30 +12,27 @@ import { withKeyringOverride } from '../startup/keyring-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
-import { takeNewNodeId, type NewNodeIdDeps } from '../cluster/new-node-id.js'
+import { takeNewNodeId } from '../cluster/new-node-id.js'
 import { giveUpCopiedEnrollment } from '../../setup/index.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openRemoteCatalog } from './remote-catalog.js'
 import { outdatedProblems } from '../problems/outdated-problems.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { RoleDeps, ClientRole } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
-/** What a client agent needs to become a node of its own if it is a clone. */
-type CloneDeps = Pick<NewNodeIdDeps, 'persistence' | 'restart'>
-
-interface MembershipDeps extends CloneDeps {
+interface MembershipDeps {
   readonly pool: ServerPool
   readonly probeKey: string
   readonly onLeft: () => void
 }
 
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(deps: RoleDeps, { persistence, restart }: CloneDeps): Promise<AgentRole> {
+export async function clientRole(deps: RoleDeps): Promise<ClientRole> {
   const { rpc } = deps
   const pool = await openPool(deps)
   const { role, persisted } = await openRemoteCatalog(deps, pool)
   const probeKey = openProbeKey(deps)
-  const membership = openMembership(deps, { pool, probeKey, persistence, restart, onLeft: () => persisted?.discard() })
+  const membership = openMembership(deps, { pool, probeKey, onLeft: () => persisted?.discard() })
   const report = async (update: CoordinateUpdate): Promise<void> => {
     await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
   }
@@ -43,6 +40,7 @@ export async function clientRole(deps: RoleDeps, { persistence, restart }: Clone
   const { owner, decisions } = openNodeRequests(deps, { membership, probeKey, decide: decideRemotely(pool) })
   return {
     ...role,
+    kind: 'client',
     membership,
     readiness: membership,
     reportDeployment: started => {
@@ -98,11 +96,9 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
   return pool
 }
 
-function openMembership(
-  deps: RoleDeps,
-  { pool, probeKey, persistence, restart, onLeft }: MembershipDeps,
-): ClientMembership {
-  const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal } = deps
+function openMembership(deps: RoleDeps, { pool, probeKey, onLeft }: MembershipDeps): ClientMembership {
+  const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal, restart } = deps
+  const { persistence } = deps.config
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, rpc.server)
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')

@@ -11,14 +11,8 @@ export interface DamageMark {
   update(isDamaged: boolean): void
 }
 
-export interface DamageDeps {
-  /** Carries the result over a restart within the process, because a disk that damages data may also reject writes. */
-  readonly history: { isDamaged?: boolean }
-  readonly restart: () => void
-}
-
 /** The mark is a file within etcd's data, so that it is moved aside together with the damaged copy. */
-export function openDamageMark({ settings, log }: RoleDeps, { history, restart }: DamageDeps): DamageMark {
+export function openDamageMark({ settings, history, restart, log }: RoleDeps): DamageMark {
   const file = path.join(settings.dataDir, 'etcd', 'data', 'member', 'damaged')
   const wasDamaged = history.isDamaged ?? fs.existsSync(file)
   return {

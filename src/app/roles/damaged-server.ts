@@ -10,7 +10,7 @@ import {
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { openRemoteCatalog } from './remote-catalog.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { RoleDeps, DamagedServerRole, ServerRole } from './role.js'
 
 const refreshIntervalMs = 2000
 
@@ -26,7 +26,7 @@ const unready = {
  * The role of a server whose copy of the data is damaged. It stays a member and a voter, but its own machine gets the
  * catalog from the other servers, as a client agent does.
  */
-export async function damagedServerRole(deps: RoleDeps, server: AgentRole): Promise<AgentRole> {
+export async function damagedServerRole(deps: RoleDeps, server: ServerRole): Promise<DamagedServerRole> {
   const { nodeId, tokens, clock, random, log, closers } = deps
   // With the proof of a server, every call would have all permissions, whatever its token.
   const rpc = { ...deps.rpc, client: deps.rpc.asClientAgent }
@@ -44,10 +44,10 @@ export async function damagedServerRole(deps: RoleDeps, server: AgentRole): Prom
   const members = openMemberList(deps, pool, server.membership)
   const membership = decorateMembership(server.membership, { members: () => members.members })
   const decide = decideRemotely(pool)
-  const { permissions: _permissions, lastContact: _lastContact, ...retained } = server
   return {
-    ...retained,
+    ...server,
     ...role,
+    kind: 'damaged-server',
     membership,
     readiness: { readiness: () => Promise.resolve(unready), lostContact: () => server.readiness.lostContact() },
     forward: {

@@ -2,23 +2,14 @@ import { openAutoJoin } from '../cluster/auto-join.js'
 import { removeForeignKeyring } from '../startup/keyring-file.js'
 import { replaceIdentity } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
-import type { StartConfig } from '../startup/read-config.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { Enroller, withEnrollmentFailure, withoutCluster } from '../../setup/index.js'
 
-export interface EnrollingRole extends AgentRole {
-  readonly enroll: Enroller['enroll']
-}
-
-interface EnrollmentOptions {
-  readonly config: StartConfig
-  /** Restarts the agent within the process. */
-  readonly restart: () => void
-}
+export type EnrollingRole = AgentRole & Pick<Enroller, 'enroll'>
 
 /** Lets an agent of any role enroll. While its enrollment is pending, it runs its checks and reports why it waits. */
-export function withEnrollment(role: AgentRole, deps: RoleDeps, options: EnrollmentOptions): EnrollingRole {
-  const enroller = openEnroller(role, deps, options)
+export function withEnrollment(role: AgentRole, deps: RoleDeps): EnrollingRole {
+  const enroller = openEnroller(role, deps)
   const isPending = deps.settings.enrollment === 'pending'
   return {
     ...role,
@@ -32,8 +23,8 @@ export function withEnrollment(role: AgentRole, deps: RoleDeps, options: Enrollm
   }
 }
 
-export function openEnroller(role: AgentRole, deps: RoleDeps, { config, restart }: EnrollmentOptions): Enroller {
-  const { settings, nodeId, identities, rpc, tokens, clock, random, log, problems, closers } = deps
+export function openEnroller(role: AgentRole, deps: RoleDeps): Enroller {
+  const { config, settings, nodeId, restart, identities, rpc, tokens, clock, random, log, problems, closers } = deps
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
   const enroller = new Enroller({
     settings,

@@ -16,17 +16,13 @@ import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { supports } from '../../lib/platform/index.js'
 import { storeFolder } from '../startup/data-dir.js'
 import { moveMarker } from '../startup/role-file.js'
-import type { StartConfig } from '../startup/read-config.js'
-import type { MoveFailures } from './move-failures.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
-interface SecondServerDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'log'> {
-  readonly catalog: Catalog
-  readonly config: StartConfig
-  readonly moveFailures: MoveFailures
-  readonly restart: () => void
-}
+type SecondServerDeps = Pick<
+  RoleDeps,
+  'config' | 'settings' | 'nodeId' | 'rpc' | 'moveFailures' | 'restart' | 'clock' | 'log'
+> & { readonly catalog: Catalog }
 
 /** Time for the response to be sent before the agent restarts. */
 const responseDelayMs = 100

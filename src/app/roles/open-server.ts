@@ -3,12 +3,11 @@
 import type { Membership } from '../../cluster/index.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import type { Store } from '../../store/index.js'
-import { openDamageMark, type DamageDeps } from './damage-mark.js'
+import { openDamageMark } from './damage-mark.js'
 import { damagedServerRole } from './damaged-server.js'
 import { externalEtcdBackend } from './external-etcd-server.js'
 import { acceptSecondServer, logIfEtcdMissing } from './move-to-etcd.js'
 import { raftBackend } from './raft-server.js'
-import type { RevertDeps } from './revert-to-single-server.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { serverRole } from './server-role.js'
 import { singleServerBackend } from './single-server.js'
@@ -18,31 +17,21 @@ export { ClusterInit } from '../../setup/index.js'
 export { guardEmptyStart } from '../startup/empty-start.js'
 export { openSingleServerStore } from './single-server.js'
 
-type RoleChanges = RevertDeps & DamageDeps
-
 /** Opens the role of a single server if it has a store, or else that of a cluster server. */
-export async function openRole(
-  deps: RoleDeps,
-  options: RoleChanges,
-  singleServerStore: Store | undefined,
-): Promise<AgentRole> {
+export async function openRole(deps: RoleDeps, singleServerStore: Store | undefined): Promise<AgentRole> {
   if (singleServerStore !== undefined) return serverRole(deps, await singleServerBackend(deps, singleServerStore))
   if (deps.settings.engine === 'external') return serverRole(deps, externalEtcdBackend(deps))
   // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
   await etcdVersion(deps.settings.etcd.program)
-  const damage = openDamageMark(deps, options)
-  const role = serverRole(deps, raftBackend(deps, options, damage))
+  const damage = openDamageMark(deps)
+  const role = serverRole(deps, raftBackend(deps, damage))
   return damage.isDamaged ? damagedServerRole(deps, role) : role
 }
 
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
-export function openMembership({ membership, catalog }: AgentRole, deps: RoleDeps, options: RoleChanges): Membership {
-  const { settings, nodeId, rpc, clock, random, log } = deps
-  const { config, moveFailures, restart } = options
-  const { server, engine, hasNoRole } = settings
-  if (server && engine !== 'etcd')
-    acceptSecondServer({ settings, nodeId, rpc, catalog, config, moveFailures, restart, clock, log })
+export function openMembership({ membership, catalog }: AgentRole, deps: RoleDeps): Membership {
+  const { server, engine, hasNoRole } = deps.settings
+  if (server && engine !== 'etcd') acceptSecondServer({ ...deps, catalog })
   logIfEtcdMissing(deps)
-  if (!hasNoRole) return membership
-  return unassignedRoleMembership(membership, { settings, nodeId, rpc, catalog, config, restart, clock, random, log })
+  return hasNoRole ? unassignedRoleMembership(membership, { ...deps, catalog }) : membership
 }

@@ -6,7 +6,7 @@ import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/s
 import { damagedTag } from '../../model/catalog/health.js'
 import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
-import { revertToSingleServer, type RevertDeps } from './revert-to-single-server.js'
+import { revertToSingleServer } from './revert-to-single-server.js'
 import type { DamageMark } from './damage-mark.js'
 import type { RoleDeps } from './role.js'
 import { divergedDataProblems, etcdProcessProblems, peerProblems } from '../problems/server-problems.js'
@@ -25,11 +25,9 @@ import { failedWritesIn } from '../../lib/fs/failed-writes.js'
 /** The store waits for its last writes. Without a quorum, they end only when they time out or etcd stops. */
 const storeCloseTimeoutMs = 2000
 
-type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
-
 /** A server in a cluster where each server runs its own etcd. */
-export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMark): ServerBackend {
-  const { settings, nodeId, rpc, clock, log, closers } = deps
+export function raftBackend(deps: RoleDeps, damage: DamageMark): ServerBackend {
+  const { config, settings, nodeId, rpc, moveFailures, restart, clock, log, closers } = deps
   const { cluster } = settings
   const quota = openEtcdQuota(deps)
   const fullness = new Fullness(quota.writes)
@@ -37,10 +35,10 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMa
   const process = openProcess(deps, quota)
   const catalog = openSharedCatalog(deps, store.promise, quota.writes)
   const changeLog = openChangeLog(deps, catalog)
-  move.moveFailures.started()
+  moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
   const peers = sharedPeers(deps, () => catalog)
-  const isSetUp = settings.enrollment === 'done' || initFileIn(move.config.initial.load) !== undefined
+  const isSetUp = settings.enrollment === 'done' || initFileIn(config.initial.load) !== undefined
   const formation: OpenedFormation = openFormation({
     self: selfServer(settings, nodeId, rpc.server),
     dataDir: settings.dataDir,
@@ -57,13 +55,13 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMa
     onJoinExhausted: deps.onFatal,
     onBootstrapFailed: error => {
       if (deps.previousStore === undefined) return
-      move.moveFailures.attemptFailed(error)
-      if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
+      moveFailures.attemptFailed(error)
+      if (!moveFailures.isPersistent || !revertToSingleServer(deps, error)) return
       // No further attempt may start while the other components close, which awaits this too.
       formation.close().catch(() => undefined)
-      move.restart()
+      restart()
     },
-    restart: move.restart,
+    restart,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
     aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     agentToken: () => (isSetUp && deps.tokens.agent !== '' ? deps.tokens.agent : undefined),
@@ -93,7 +91,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMa
   formation.store.then(
     opened => {
       openStore = opened
-      move.moveFailures.succeeded()
+      moveFailures.succeeded()
       // An imported store has been moved aside by now.
       deps.previousStore?.markUnused()
     },
@@ -106,7 +104,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps, damage: DamageMa
     peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
   )
   startFailover(deps, formation, process)
-  startHashComparison(deps, { catalog, formation, etcdProcess: process, damage, restart: move.restart })
+  startHashComparison(deps, { catalog, formation, etcdProcess: process, damage })
   const quorum = openQuorum(deps, catalog)
   const readiness = readinessSourceFrom(deps, () => ({
     state: formation.state,

@@ -14,10 +14,10 @@ import {
 import { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { watchViewedNode } from '../cluster/watch-viewed-node.js'
 import { openClientDns } from './client-dns.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { RoleDeps, RemoteCatalogParts } from './role.js'
 
 interface RemoteCatalog {
-  readonly role: Omit<AgentRole, 'membership' | 'readiness' | 'reportDeployment' | 'start'>
+  readonly role: RemoteCatalogParts
   readonly persisted: PersistedViews | undefined
 }
 
@@ -38,7 +38,7 @@ export async function openRemoteCatalog(deps: RoleDeps, pool: ServerPool): Promi
   closers.own('views', views)
   const catalog = closers.own('catalog', await Catalog.open({ store: views.store, clock }))
   const { persisted, dns, localEntries } = openClientDns(deps, { pool, views, permissions, rpcLimiter })
-  const role: RemoteCatalog['role'] = {
+  const role: RemoteCatalogParts = {
     catalog,
     viewedCatalogs: () => views.catalogs(),
     syncTarget: {
@@ -46,13 +46,9 @@ export async function openRemoteCatalog(deps: RoleDeps, pool: ServerPool): Promi
       allowsAll: !settings.acl.enabled,
     },
     watchNode: watchViewedNode(views, permissions),
-    alwaysCurrent: true,
     clusterChange: pool.clusterChange,
-    isSingleServer: false,
-    ...(permissions && {
-      callers: permissions,
-      tokenLookup: { areUnknown: lookUpAtServer(pool), leaseMs: () => pool.timings.leaseMs },
-    }),
+    callers: permissions,
+    tokenLookup: permissions && { areUnknown: lookUpAtServer(pool), leaseMs: () => pool.timings.leaseMs },
     forward: {
       servers: upstreamRoute(rpc.client, pool.selector, clock),
       rpcLimiter,

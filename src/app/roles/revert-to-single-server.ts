@@ -3,18 +3,12 @@ import path from 'node:path'
 import { isBootstrapping } from '../../cluster/index.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { removeFileSync } from '../../lib/fs/durable-files.js'
-import type { LogHub } from '../../lib/telemetry/index.js'
 import { discardEtcdData, hasEtcdData } from '../../store/etcd/supervisor/index.js'
 import { storeFolder } from '../startup/data-dir.js'
-import type { StartConfig } from '../startup/read-config.js'
 import { moveMarker } from '../startup/role-file.js'
-import type { MoveFailures } from './move-failures.js'
+import type { ProcessDeps } from './role.js'
 
-export interface RevertDeps {
-  readonly config: StartConfig
-  readonly logs: LogHub
-  readonly moveFailures: MoveFailures
-}
+export type RevertDeps = Pick<ProcessDeps, 'config' | 'logs' | 'moveFailures'>
 
 /**
  * Abandons a move to etcd, so that the agent's next start serves the LMDB store again. Returns false if etcd may have

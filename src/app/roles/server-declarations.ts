@@ -12,7 +12,9 @@ export const referencesOf = (wan: Wan, permissions: ServerPermissions | undefine
 
 /** Starts applying what this server's files declare for the datacenter. */
 export function openDeclarations(deps: RoleDeps, catalog: Catalog, references: References): Declarations {
-  const { settings, load, persistence, nodeId: server, clock, log, problems, closers } = deps
+  const { settings, load, nodeId: server, clock, log, problems, closers } = deps
+  const { persistence } = deps.config
+  // While the role opens, `lastGood` still has the files of the previous run.
   const records = { store: persistence.declaringFiles, previousFiles: storedFiles(persistence.lastGood.all()) }
   const declarations = new Declarations(
     { catalog, server, clock, records, references, log: log.child('declared') },

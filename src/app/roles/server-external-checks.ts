@@ -26,7 +26,7 @@ export function otherLeader(catalog: Catalog, membership: ClusterMembership, sel
 }
 
 export function openExternalChecks(
-  { settings, nodeId, clock, random, checkTls: tls, proxies, secrets, beforeFailure, log, problems, closers }: RoleDeps,
+  { settings, nodeId, clock, random, certificates, proxies, secrets, beforeFailure, log, problems, closers }: RoleDeps,
   { catalog, declarations, stalls, membership }: ServerComponents,
 ): ExternalChecks {
   const checks = new ExternalChecks(
@@ -34,7 +34,7 @@ export function openExternalChecks(
       catalog,
       clock,
       random,
-      tls,
+      tls: certificates.checks,
       proxies,
       secrets,
       beforeFailure,

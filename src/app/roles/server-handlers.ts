@@ -23,29 +23,20 @@ import { recordSyncDenial } from '../acl/acl-denials.js'
 import { failoverTokens } from '../acl/failover-tokens.js'
 import type { ServerPermissions } from '../acl/server-permissions.js'
 import type { serverRemoteViews } from '../cluster/remote-views.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { RoleDeps, ServerRole } from './role.js'
+
+interface HandlerSources extends Pick<ServerRole, 'catalog' | 'readiness' | 'lastContact'> {
+  readonly membership: ClusterMembership
+  readonly permissions: ServerPermissions | undefined
+  readonly wan: Wan
+  readonly views: ReturnType<typeof serverRemoteViews>
+  readonly queriesOf: ReturnType<typeof queriesFor>
+}
 
 /** Registers the RPC handlers for client agents and other servers. */
 export function registerHandlers(
   { settings: { autoEncrypt, datacenter }, rpc: { server }, identities: { raft }, clock, denials }: RoleDeps,
-  {
-    catalog,
-    readiness,
-    lastContact: age = () => 0,
-  }: { readonly catalog: Catalog } & Pick<AgentRole, 'readiness' | 'lastContact'>,
-  {
-    membership,
-    wan,
-    views,
-    queriesOf,
-    permissions,
-  }: {
-    readonly membership: ClusterMembership
-    readonly permissions: ServerPermissions | undefined
-    readonly wan: Wan
-    readonly views: ReturnType<typeof serverRemoteViews>
-    readonly queriesOf: ReturnType<typeof queriesFor>
-  },
+  { catalog, readiness, lastContact: age, membership, wan, views, queriesOf, permissions }: HandlerSources,
 ): void {
   registerSyncHandlers(server, catalog, recordSyncDenial(denials))
   registerDecisionHandler(server, catalog)

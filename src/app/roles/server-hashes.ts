@@ -17,14 +17,12 @@ interface HashSources {
   readonly formation: Pick<Formation, 'operator' | 'servers'>
   readonly etcdProcess: Pick<EtcdProcess, 'endpoint' | 'onState'>
   readonly damage: DamageMark
-  /** Restarts the agent within its process. */
-  readonly restart: () => void
 }
 
 /** Serves the hash of this server's etcd data to the other servers, and compares it with theirs. */
 export function startHashComparison(deps: RoleDeps, sources: HashSources): void {
-  const { catalog, formation, etcdProcess, damage, restart } = sources
-  const { settings, nodeId, problems, clock, log, closers } = deps
+  const { catalog, formation, etcdProcess, damage } = sources
+  const { settings, nodeId, restart, problems, clock, log, closers } = deps
   const hasher = new EtcdHasher({ endpoints: [etcdProcess.endpoint] })
   const calls = new ServerCalls(deps, catalog)
   calls.handle(methods.hash, request => hasher.hashAt(request.number('revision')))

@@ -40,7 +40,7 @@ import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { ServerClusterId } from '../cluster/server-cluster-id.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
-import type { AgentRole, RoleDeps, ServerChangeLog } from './role.js'
+import type { RoleDeps, ServerChangeLog, ServerRole } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
@@ -70,11 +70,11 @@ export interface ServerBackend {
   readonly leaderTasks?: readonly LeaderTask[]
   readonly lastContact?: () => number
   readonly readiness: ReadinessSource
-  readonly isStoreFailing?: AgentRole['isStoreFailing']
+  readonly isStoreFailing?: ServerRole['isStoreFailing']
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
+export function serverRole(deps: RoleDeps, backend: ServerBackend): ServerRole {
   const { settings, nodeId, rpc, tokens, clock, random, log, metrics, problems, closers } = deps
   const { acl, datacenter } = settings
   const { catalog, changeLog, store, isStoreFailing, lastContact = () => 0 } = backend
@@ -178,11 +178,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const datacenters = failoverDatacenters(deps, catalog, wan, callers)
   const queriesOf = queriesFor(deps, catalog, datacenters, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
-  registerHandlers(
-    deps,
-    { catalog, readiness, lastContact },
-    { membership, wan, views, queriesOf, permissions: callers },
-  )
+  registerHandlers(deps, { catalog, readiness, lastContact, membership, wan, views, queriesOf, permissions: callers })
 
   const membershipWithWan = withWan(membership, wan)
   monitorAcls(deps, backend, membershipWithWan)
@@ -199,6 +195,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       token: () => tokens.dns,
     })
   return {
+    kind: isSingleServer ? 'single-server' : 'cluster-server',
     catalog,
     membership: membershipWithWan,
     readiness: unlessRejected(readiness, () => membership.rejection),
@@ -222,8 +219,6 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       membership,
     ),
     syncTarget: syncTargetOf(deps, backend, callers),
-    alwaysCurrent: isSingleServer,
-    isSingleServer,
     isStoreFailing,
     forward: {
       datacenter: name => wan.route(name),
@@ -246,8 +241,9 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     },
     datacenters,
     keyrings: keyringsOf(deps, backend, membership, wan),
-    ...(permissions && { permissions }),
-    ...(callers && { callers, tokenLookup: callers }),
+    permissions,
+    callers,
+    tokenLookup: callers,
     dns: {
       ...(dnsAccess && { access: dnsAccess }),
       queries: queriesOf(settings.nodeName, () => tokens.dns),
@@ -255,7 +251,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       views,
       ...(!isSingleServer && { freshness: { barrier: () => catalog.barrier(), age: lastContact } }),
     },
-    ...(backend.lastContact !== undefined && { lastContact }),
+    lastContact,
     start: async () => {
       changeLog.start()
       await backend.start()
@@ -345,7 +341,7 @@ function keyringsOf(
 function monitorAcls(
   { settings, identities, clock, problems }: RoleDeps,
   { catalog }: ServerBackend,
-  membership: AgentRole['membership'],
+  membership: Membership,
 ): void {
   problems.add(
     enforcementProblems(() => membership.members(), { name: settings.nodeName, hasAcls: settings.acl.enabled }),

@@ -19,14 +19,10 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { persistClientRole } from '../startup/role-file.js'
 import type { RoleDeps } from './role.js'
-import { assertNoDataLoss, type AgentConfig } from '../../setup/index.js'
+import { assertNoDataLoss } from '../../setup/index.js'
 import { selfServer } from '../cluster/self-info.js'
 
-interface UnassignedRoleDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc' | 'clock' | 'random' | 'log'> {
-  readonly catalog: Catalog
-  readonly config: Pick<AgentConfig, 'preview'>
-  readonly restart: () => void
-}
+type UnassignedRoleDeps = RoleDeps & { readonly catalog: Catalog }
 
 /** Time for the `join` response to be sent before the agent restarts. */
 const responseDelayMs = 100

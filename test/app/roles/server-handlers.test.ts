@@ -18,7 +18,7 @@ void t.test('a server signs certificates only with auto_encrypt.allow_tls', asyn
     const server = new Proxy({}, { get: () => (method: unknown) => methods.push(method) })
     const settings = settingsWith({ autoEncrypt: { ...settingsWith().autoEncrypt, allowTls } })
     const deps = { settings, rpc: { server }, identities: { raft: {} }, clock: new FakeClock(), denials: {} }
-    registerHandlers(deps as never, { catalog } as never, {} as never)
+    registerHandlers(deps as never, { catalog } as never)
     return methods
   }
   t.match(JSON.stringify(methodsWith(true)), /certificate/i)

@@ -81,7 +81,7 @@ async function open(
     if (tokenError !== undefined && !isCached) throw new MusterError(tokenError, '')
   }
   const role = { catalog: { loaded }, membership: { leader: () => leader }, callers: { of, refresh } }
-  const enroller = openEnroller(role as never, deps as never, { config, restart: () => undefined })
+  const enroller = openEnroller(role as never, { ...deps, config, restart: () => undefined } as never)
   return {
     enroller,
     requests,
