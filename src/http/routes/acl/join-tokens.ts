@@ -4,6 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { formatDuration, hours } from '../../../lib/time/duration.js'
 import { boolean, integer, list, string } from '../../../lib/json/decoders.js'
 import { formatJoinString, joinSecretHash, joinTokenId, newJoinSecret } from '../../../model/acl/join-string.js'
+import type { CreatedJoinTokenJson, JoinTokenJson } from '../../../model/api/acl.js'
 import type { RouteDeps } from '../../deps.js'
 import { required } from '../../reads/selection.js'
 import { duration } from '../../request/acl-bodies.js'
@@ -100,7 +101,10 @@ async function create(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse
   )
   const token = catalog.joinTokens.get(id)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the join token was revoked as soon as it was created')
-  return json({ ...joinTokenJson(deps, token), Token: formatJoinString({ server, ca, secret, addresses }) })
+  return json({
+    ...joinTokenJson(deps, token),
+    Token: formatJoinString({ server, ca, secret, addresses }),
+  } satisfies CreatedJoinTokenJson)
 }
 
 async function revoke({ catalog }: RouteDeps, { rest, cause }: ApiRequest): Promise<ApiResponse> {
@@ -111,7 +115,7 @@ async function revoke({ catalog }: RouteDeps, { rest, cause }: ApiRequest): Prom
   })
 }
 
-function joinTokenJson({ catalog, joinTokens, clock }: RouteDeps, token: JoinToken) {
+function joinTokenJson({ catalog, joinTokens, clock }: RouteDeps, token: JoinToken): JoinTokenJson {
   const { id, expirationTime } = token
   const location = declaredLocation(catalog, 'join-token', id)
   return {

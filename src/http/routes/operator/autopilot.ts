@@ -1,3 +1,8 @@
+import type {
+  AutopilotConfigurationJson,
+  AutopilotHealthJson,
+  AutopilotStateJson,
+} from '../../../model/api/operator.js'
 import { defaultAutopilot } from '../../../model/catalog/autopilot.js'
 import type { ServerHealth } from '../../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
@@ -85,7 +90,7 @@ async function configuration(deps: RouteDeps, request: ApiRequest): Promise<ApiR
     UpgradeVersionTag: now.upgradeVersionTag,
     CreateIndex: created,
     ModifyIndex: modified,
-  })
+  } satisfies AutopilotConfigurationJson)
 }
 
 const duration: Decoder<Duration> = value => {
@@ -180,7 +185,7 @@ async function health(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse
         Voter: server.voter,
         StableSince: time(server.stableSince),
       })),
-    },
+    } satisfies AutopilotHealthJson,
     healthy ? 200 : 429,
   )
 }
@@ -215,5 +220,5 @@ async function state(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse>
     ),
     Leader: servers.find(({ leader }) => leader)?.id ?? '',
     Voters: servers.filter(({ voter }) => voter).map(({ id }) => id),
-  })
+  } satisfies AutopilotStateJson)
 }

@@ -1,4 +1,5 @@
 import { setImportRecord } from '../../../catalog/index.js'
+import type { ImportRecordJson } from '../../../model/api/operator.js'
 import type { RouteDeps } from '../../deps.js'
 import { decodeBody, struct } from '../../request/decode.js'
 import { json } from '../../response/api-response.js'
@@ -26,7 +27,7 @@ export const operatorImportRoutes = (deps: RouteDeps): readonly Route[] => [
         return json({
           Sources: sources.map(({ ids, objects }) => ({ IDs: ids, Objects: objects })),
           ModifyIndex: modified,
-        })
+        } satisfies ImportRecordJson)
       },
     },
     PUT: {

@@ -2,6 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import { listAtMost } from '../../../lib/text/list-at-most.js'
 import { string } from '../../../lib/json/decoders.js'
+import type { KeyringPoolJson } from '../../../model/api/operator.js'
 import { decodeBody, struct } from '../../request/decode.js'
 import type { KeyringOperator } from '../../../cluster/index.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
@@ -95,7 +96,7 @@ async function list(deps: RouteDeps, query: RequestQuery): Promise<ApiResponse> 
   const localOnly = isLocalOnly(query)
   const pools = await keyringsOf(deps).list(localOnly)
   return json(
-    pools.map(({ wan, datacenter, keys, primaryKeys, agents }) => ({
+    pools.map(({ wan, datacenter, keys, primaryKeys, agents }): KeyringPoolJson => ({
       WAN: wan,
       Datacenter: datacenter,
       Segment: '',
