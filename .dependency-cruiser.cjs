@@ -10,6 +10,7 @@ const catalogWithAcls = ['catalog', 'policy', 'acl/store'];
 
 const modules = {
   'cli': [
+    'api-client',
     'app',
     'deploy',
     'deploy/copy',
@@ -61,6 +62,7 @@ const modules = {
   'consumers/template': ['consumers/watch', 'config', 'lib/go-template'],
   'consumers/exec': ['catalog'],
   'migration': ['backup', 'config', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store', 'lib/tls'],
+  'api-client': [],
   'backup': ['config', 'catalog'],
   'changes': ['catalog'],
   'fleet': ['catalog'],

@@ -1,5 +1,6 @@
 import t from 'tap'
-import type { ApiClient, ApiQuery } from '../../src/cli/api/client.js'
+import type { ApiQuery } from '../../src/api-client/types.js'
+import type { ApiClient } from '../../src/cli/api/client.js'
 import { readAgentReports } from '../../src/cli/explain/agent-reports.js'
 import type { Facts } from '../../src/cli/explain/facts.js'
 

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
+import { unexpected } from '../../api-client/response.js'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import type { LinksJson, PolicyJson, TokenJson } from '../../model/api/acl.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { withAddedLinks } from './added-links.js'
 import { putObject } from './api.js'
 

@@ -1,7 +1,8 @@
+import { unexpected } from '../../api-client/response.js'
 import { errorMessage } from '../../lib/errors.js'
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
 import type { TokenJson } from '../../model/api/acl.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import {
   addedLine,
   agentIdentity,

@@ -1,9 +1,11 @@
+import { jsonOf, successful } from '../../api-client/response.js'
+import type { ApiQuery } from '../../api-client/types.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { anonymousAccessor } from '../../model/acl/access.js'
 import type { PolicyJson } from '../../model/api/acl.js'
-import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import type { Io } from '../output/io.js'
 import { aclCommandError } from './command-errors.js'
 
@@ -58,8 +60,7 @@ export async function idFromFlags(client: ApiClient, kind: 'policy' | 'role', fl
   const response = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
   if (isMissing(response))
     throw aclCommandError(`Error determining ${kind} ID: No such ${kind} with name ${name}`, listHint(kind))
-  if (response.status !== 200) throw unexpected(response)
-  return (JSON.parse(response.body) as { readonly ID: string }).ID
+  return jsonOf<{ readonly ID: string }>(response).ID
 }
 
 /**
@@ -67,9 +68,8 @@ export async function idFromFlags(client: ApiClient, kind: 'policy' | 'role', fl
  * @throws MusterError CLI_ANSWER
  */
 export async function accessorOf(client: ApiClient, secret: string): Promise<string> {
-  const response = await client.request('GET', '/v1/acl/token/self', { token: secret })
-  if (response.status !== 200) throw unexpected(response)
-  return (JSON.parse(response.body) as { readonly AccessorID: string }).AccessorID
+  return jsonOf<{ readonly AccessorID: string }>(await client.request('GET', '/v1/acl/token/self', { token: secret }))
+    .AccessorID
 }
 
 /**
@@ -84,13 +84,12 @@ export async function readObject<Body>(
 ): Promise<Body> {
   const response = await client.request('GET', path, query)
   if (response.status === 404) throw aclCommandError(notFoundMessage, 'use the list command to see what exists')
-  if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as Body
+  return jsonOf<Body>(response)
 }
 
 /** PUTs an object. @throws MusterError CLI_ANSWER */
 export const putObject = async <Created>(client: ApiClient, path: string, body: unknown): Promise<Created> =>
-  JSON.parse((await client.put(path, {}, body)).body) as Created
+  jsonOf(await client.put(path, {}, body))
 
 /**
  * PUTs a policy and prints the agent's warning about unrecognized words in its rules.
@@ -105,8 +104,7 @@ export async function putPolicy(client: ApiClient, io: Io, path: string, policy:
 
 /** DELETEs an object. @throws MusterError CLI_ANSWER */
 export async function deleteObject(client: ApiClient, path: string): Promise<void> {
-  const response = await client.request('DELETE', path)
-  if (response.status !== 200) throw unexpected(response)
+  successful(await client.request('DELETE', path))
 }
 
 const isMissing = ({ status, body }: { readonly status: number; readonly body: string }): boolean =>

@@ -1,6 +1,7 @@
+import type { ApiQuery } from '../../api-client/types.js'
 import { capitalized } from '../../lib/text/capitalized.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
-import { ApiClient, type ApiQuery } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'

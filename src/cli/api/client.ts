@@ -1,5 +1,7 @@
 import type http from 'node:http'
 import { Readable } from 'node:stream'
+import { jsonOf, unexpected, successful } from '../../api-client/response.js'
+import type { AgentClient, ApiQuery, AgentResponse } from '../../api-client/types.js'
 import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
@@ -15,16 +17,6 @@ import { SavedTokens, type SavedToken } from './saved-token.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
 
-/** An HTTP response from the agent, with any status. */
-export interface AgentResponse {
-  readonly status: number
-  readonly headers: http.IncomingHttpHeaders
-  readonly body: string
-}
-
-/** Query parameters. Undefined values are omitted. */
-export type ApiQuery = Readonly<Record<string, string | readonly string[] | undefined>>
-
 interface DialOptions {
   readonly body?: RequestBody | undefined
   readonly signal: AbortSignal | undefined
@@ -34,7 +26,7 @@ interface DialOptions {
 
 const plainAgent = new KeepAliveAgent()
 
-export class ApiClient {
+export class ApiClient implements AgentClient {
   readonly #settings: ClientSettings
   /** Reports a hint that explains why a result is empty. */
   readonly #reportHint: (hint: string) => void
@@ -100,28 +92,14 @@ export class ApiClient {
     return target.kind === 'unix' ? target.path : hostPort(target.host, target.port)
   }
 
-  /**
-   * GETs JSON.
-   * @throws MusterError CLI_ANSWER for any status but 200; otherwise as {@link ApiClient.request}
-   */
   async get<Body>(path: string, query: ApiQuery = {}, signal?: AbortSignal): Promise<Body> {
-    return JSON.parse((await this.getResponse(path, query, signal)).body) as Body
+    return jsonOf(await this.#expect('GET', path, query, undefined, signal))
   }
 
-  /** Like {@link ApiClient.get}, with the headers, and without parsing the body. */
-  getResponse(path: string, query: ApiQuery = {}, signal?: AbortSignal): Promise<AgentResponse> {
-    return this.#expect('GET', path, query, undefined, signal)
-  }
-
-  /** PUTs a body (JSON unless it is undefined). @throws as {@link ApiClient.get}. */
   async put(path: string, query: ApiQuery = {}, body?: unknown): Promise<AgentResponse> {
     return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
   }
 
-  /**
-   * Sends a request and returns the response regardless of its status.
-   * @throws MusterError CLI_UNREACHABLE, or CLI_NOT_AGENT if another program has responded
-   */
   async request(
     method: string,
     path: string,
@@ -175,8 +153,7 @@ export class ApiClient {
     body?: string,
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
-    const response = await this.request(method, path, query, body, signal)
-    if (response.status !== 200) throw unexpected(response)
+    const response = successful(await this.request(method, path, query, body, signal))
     // An empty response has a hint if the token lacks permission to see any result.
     const hint = response.headers['x-muster-hint']
     if (typeof hint === 'string' && !this.#reportedHints.has(hint)) {
@@ -323,18 +300,4 @@ const connectionLost = (cause: unknown): MusterError =>
 async function dialTls({ ca, pair, serverName, verify }: ClientSettings['tls']): Promise<DialTls> {
   const { systemCas } = await import('../../lib/tls/index.js')
   return { ca: [...(ca ?? systemCas())], ...pair, serverName, rejectUnauthorized: verify }
-}
-
-/** The body that an HTTPS port returns for a plaintext request. */
-const plaintextErrorBody = 'Client sent an HTTP request to an HTTPS server.'
-
-/** Returns the error for an unexpected response, including the agent's hint. */
-export function unexpected({ status, headers, body }: AgentResponse): MusterError {
-  const hint = body.startsWith(plaintextErrorBody)
-    ? 'the port requires TLS: prefix the address with https://, or set CONSUL_HTTP_SSL=true'
-    : headers['x-muster-hint']
-  return new MusterError('CLI_ANSWER', `Unexpected response code: ${status} (${body.trim()})`, {
-    status,
-    ...(typeof hint === 'string' && { hint }),
-  })
 }

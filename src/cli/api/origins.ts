@@ -1,12 +1,13 @@
+import { jsonOf } from '../../api-client/response.js'
+import type { AgentClient, ApiQuery } from '../../api-client/types.js'
 import type { DeclaredListJson } from '../../model/api/catalog.js'
-import { unexpected, type ApiClient, type ApiQuery } from './client.js'
 
 /**
  * Returns the positions at which the servers' files declare objects, by ID. Consul declares none.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function readOrigins(
-  client: ApiClient,
+  client: AgentClient,
   type: 'key' | 'query' | 'node',
   query: ApiQuery,
 ): Promise<ReadonlyMap<string, string>> {
@@ -14,8 +15,7 @@ export async function readOrigins(
   for (let after: string | undefined; ;) {
     const response = await client.request('GET', `/v1/declared/${type}`, { ...query, after })
     if (response.status === 404) return origins
-    if (response.status !== 200) throw unexpected(response)
-    const { Objects, More } = JSON.parse(response.body) as DeclaredListJson
+    const { Objects, More } = jsonOf<DeclaredListJson>(response)
     for (const { ID, Origin } of Objects) origins.set(ID, Origin)
     after = Objects.at(-1)?.ID
     if (!More) return origins

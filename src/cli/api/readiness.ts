@@ -1,6 +1,7 @@
+import type { AgentResponse } from '../../api-client/types.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
-import type { AgentResponse, ApiClient } from './client.js'
+import type { ApiClient } from './client.js'
 
 /**
  * Requests the agent's readiness at a level. The request has a time limit, because a program that does not speak HTTP

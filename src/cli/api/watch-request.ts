@@ -1,7 +1,8 @@
+import type { AgentResponse } from '../../api-client/types.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
-import type { AgentResponse, ApiClient } from './client.js'
+import type { ApiClient } from './client.js'
 
 /** In milliseconds: the longest `wait` of a blocking query, the time allowed beyond it, and that of other requests. */
 const defaultLimits = { wait: 45_000, slack: 10_000, immediate: 30_000 }

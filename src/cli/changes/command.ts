@@ -1,15 +1,18 @@
+import { jsonOf } from '../../api-client/response.js'
+import type { ApiQuery } from '../../api-client/types.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable, printableLines } from '../../lib/text/printable.js'
 import type { ChangeLogJson } from '../../model/api/changes.js'
-import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import { reportEmpty, whyHidden } from '../api/hidden-results.js'
+import { whyHidden } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
+import { reportEmpty } from '../output/report-empty.js'
 import { table } from '../output/table.js'
 import { localTime } from './local-time.js'
 import { timeWindow } from './time-window.js'
@@ -107,8 +110,7 @@ async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSi
     throw new MusterError('CLI_ANSWER', 'the agent has no change log', {
       hint: 'set -http-addr to the address of a muster agent',
     })
-  if (response.status !== 200) throw unexpected(response)
-  return { report: JSON.parse(response.body) as ChangeLogJson, hidden: whyHidden(response) }
+  return { report: jsonOf<ChangeLogJson>(response), hidden: whyHidden(response) }
 }
 
 function printChanges(io: Io, { Changes }: ChangeLogJson, isJson: boolean): void {

@@ -1,3 +1,5 @@
+import { unexpected } from '../../api-client/response.js'
+import type { AgentResponse } from '../../api-client/types.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
@@ -5,7 +7,7 @@ import { MusterError, errorCode } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import { parseJoinString } from '../../model/acl/join-string.js'
 import { waitUntilReady } from '../agent/ready.js'
-import { unexpected, type AgentResponse, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import type { Io } from '../output/io.js'
 
 const retryMs = 2000

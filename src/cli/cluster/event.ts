@@ -1,7 +1,8 @@
+import { jsonOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, selectsOne } from '../../lib/process/flags.js'
 import type { EventJson } from '../../model/api/data.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
@@ -63,8 +64,7 @@ export const command: CliCommand = {
     // As in Consul's CLI, fail before firing the event if the token cannot read the agent.
     await client.get('/v1/agent/self')
     const response = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
-    if (response.status !== 200) throw unexpected(response)
-    const event = JSON.parse(response.body) as EventJson
+    const event = jsonOf<EventJson>(response)
     if (json) printJson(io, event)
     else io.out(`Event ID: ${event.ID}\n`)
     return 0

@@ -1,9 +1,11 @@
+import { successful } from '../../api-client/response.js'
+import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import type { JoinTokenJson } from '../../model/api/acl.js'
 import type { KeyringPoolJson } from '../../model/api/operator.js'
-import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
@@ -69,13 +71,8 @@ export const command: CliCommand = {
     }
     const [name, method, text] = change
     io.out(`==> ${text}\n`)
-    const response = await client.request(
-      method,
-      '/v1/operator/keyring',
-      query,
-      JSON.stringify({ Key: flagValue(flags, name) }),
-    )
-    if (response.status !== 200) throw unexpected(response)
+    const body = JSON.stringify({ Key: flagValue(flags, name) })
+    const response = successful(await client.request(method, '/v1/operator/keyring', query, body))
     const warning = response.headers['x-muster-warning']
     if (typeof warning === 'string') io.err(`Warning: ${printable(warning)}.\n`)
     if (name !== 'install') io.err(await rotatedJoinTokens(client))

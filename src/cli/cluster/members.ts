@@ -5,9 +5,10 @@ import type { MemberJson } from '../../model/api/agent.js'
 import { buildOf } from '../../version.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import { getList, reportEmpty } from '../api/hidden-results.js'
+import { getList } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { reportEmpty } from '../output/report-empty.js'
 import { table } from '../output/table.js'
 
 const statusNames = ['none', 'alive', 'leaving', 'left', 'failed']

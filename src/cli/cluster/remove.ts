@@ -1,9 +1,10 @@
+import { jsonOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { MachineRemovalJson } from '../../model/api/operator.js'
 import { clientFlags } from '../api/client-settings.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
@@ -22,8 +23,7 @@ export const command: CliCommand = {
     if (node === undefined || others.length > 0) throw new MusterError('USAGE', 'Specify one node name.')
     const client = await ApiClient.connect(flags, io)
     const response = await client.request('DELETE', `/v1/operator/machine/${pathSegment(node)}`)
-    if (response.status !== 200) throw unexpected(response)
-    const { Node, Server, RenamedTo, DeletedTokens, RemainingTokens } = JSON.parse(response.body) as MachineRemovalJson
+    const { Node, Server, RenamedTo, DeletedTokens, RemainingTokens } = jsonOf<MachineRemovalJson>(response)
     const removed = RenamedTo === undefined ? Node : `the previous name ${Node}`
     io.out(`Removed ${printable(removed)}, and deleted ${DeletedTokens.length} of its tokens.\n`)
     if (RenamedTo !== undefined) {

@@ -1,7 +1,8 @@
+import { unexpected, successful } from '../../api-client/response.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import type { TarFile } from '../../backup/index.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 
@@ -79,8 +80,7 @@ export async function capture(
   const files: TarFile[] = []
   const get = async (path: string, name: string): Promise<void> => {
     try {
-      const response = await client.request('GET', path, {}, undefined, signal)
-      if (response.status !== 200) throw unexpected(response)
+      const response = successful(await client.request('GET', path, {}, undefined, signal))
       files.push({ name, data: Buffer.from(response.body) })
     } catch (error) {
       if (signal.aborted) return

@@ -1,4 +1,6 @@
 // What a deployment reads from the cluster, through the HTTP API.
+import { unexpected } from '../../api-client/response.js'
+import type { ApiQuery } from '../../api-client/types.js'
 import {
   isEmptyRevision,
   pendingEvidence,
@@ -26,7 +28,7 @@ import type { MirrorStateJson } from '../../model/api/operator.js'
 import { unmetTexts, type FleetStatus, type ServersStatus } from '../../model/fleet-status.js'
 import { manifestTooLarge, type Manifest } from '../../model/manifest.js'
 import { withShortCommits } from '../../model/revision.js'
-import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { dnsSettingsOf, settingsPath } from '../api/dns-settings.js'
 import { isTransient } from '../api/is-transient.js'
 import type { Io } from '../output/io.js'

@@ -1,7 +1,8 @@
+import { jsonOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import type { EventJson } from '../../model/api/data.js'
 import { jobEvent, type JobLocation } from '../../model/consumers/exec-job.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
@@ -53,14 +54,8 @@ export async function announceJob(
   filter: NodeFilter,
 ): Promise<string> {
   const query = Object.fromEntries(Object.entries(filter).filter(([, pattern]) => pattern !== ''))
-  const response = await client.request(
-    'PUT',
-    `/v1/event/fire/${jobEvent}`,
-    query,
-    JSON.stringify({ Prefix: prefix, Session: session }),
-  )
-  if (response.status !== 200) throw unexpected(response)
-  return (JSON.parse(response.body) as EventJson).ID
+  const body = JSON.stringify({ Prefix: prefix, Session: session })
+  return jsonOf<EventJson>(await client.request('PUT', `/v1/event/fire/${jobEvent}`, query, body)).ID
 }
 
 /** Reads the agents' reports for a job, returning each once. */

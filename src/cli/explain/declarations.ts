@@ -1,8 +1,9 @@
 // What the servers know about the prepared query or the declared nodes behind a name.
+import type { ApiQuery } from '../../api-client/types.js'
 import type { ProblemJson } from '../../model/api/agent.js'
 import type { PreparedQueryJson } from '../../model/api/data.js'
 import type { DnsVerdictJson } from '../../model/api/dns.js'
-import type { ApiClient, ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { tryReadOrigins } from '../api/origins.js'
 import { optional } from './optional.js'
 

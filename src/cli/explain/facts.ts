@@ -1,4 +1,5 @@
 // Fetches the DNS server's verdict on a name from the HTTP API, and the facts that explain it.
+import { jsonOf, unexpected } from '../../api-client/response.js'
 import type { TagCheckJson, AnyAgentServiceJson, SyncDenialJson } from '../../model/api/agent.js'
 import type { ServiceJson, CheckJson, InstanceJson } from '../../model/api/catalog.js'
 import type { SelectedInstanceJson, DnsVerdictJson, AgentDnsJson } from '../../model/api/dns.js'
@@ -7,7 +8,7 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
 import { countsTowardsHealth } from '../services/check-lines.js'
@@ -67,8 +68,7 @@ export interface Facts {
 async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdictJson> {
   const response = await client.request('GET', '/v1/agent/dns/verdict', { name })
   if (response.status === 404) throw await unsupportedCommand(client, 'explain')
-  if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as DnsVerdictJson
+  return jsonOf<DnsVerdictJson>(response)
 }
 
 export const instanceKey = (node: string, id: string): string => `${node}\0${id}`

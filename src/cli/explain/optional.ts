@@ -1,5 +1,6 @@
+import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
-import type { ApiClient, ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { getList } from '../api/hidden-results.js'
 
 /** Returns undefined if the agent rejects the request. */

@@ -1,10 +1,11 @@
+import { unexpected } from '../../api-client/response.js'
+import type { AgentClient } from '../../api-client/types.js'
 import { readRules, readStoredRules, ruleText } from '../../policy/index.js'
 import { anonymousAccessor, reservedPrefix } from '../../model/acl/access.js'
 import { nameVariable, tokenSecrets } from '../../migration/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
-import { unexpected, type ApiClient } from '../api/client.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
@@ -13,7 +14,7 @@ import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
  * secret.
  */
 
-const rows = async (client: ApiClient, path: string): Promise<readonly Fields[]> =>
+const rows = async (client: AgentClient, path: string): Promise<readonly Fields[]> =>
   (await client.get<readonly Fields[] | null>(path)) ?? []
 
 /** Whether a policy is built into every cluster. */
@@ -147,7 +148,7 @@ function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: 
 }
 
 /** Resolves with undefined if the token has expired or was deleted since it was listed, as login tokens often are. */
-async function readToken(client: ApiClient, accessor: string): Promise<Fields | undefined> {
+async function readToken(client: AgentClient, accessor: string): Promise<Fields | undefined> {
   const response = await client.request('GET', `/v1/acl/token/${accessor}`)
   if (response.status === 200) return fieldsOf(JSON.parse(response.body))
   if (response.status === 404 || (response.status === 403 && response.body.includes('ACL not found'))) return undefined
@@ -217,7 +218,7 @@ const tokens: ImportKind = {
 export const accessKinds: readonly ImportKind[] = [policies, roles, authMethods, bindingRules, tokens]
 
 /** Whether the client's token can read everything. */
-export async function canReadAll(client: ApiClient): Promise<boolean> {
+export async function canReadAll(client: AgentClient): Promise<boolean> {
   const response = await client.request('GET', '/v1/acl/token/self')
   // 401 means that ACLs are disabled.
   if (response.status !== 200) return response.status === 401

@@ -1,10 +1,11 @@
+import { successful } from '../../api-client/response.js'
+import type { AgentClient } from '../../api-client/types.js'
 import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../../migration/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { fieldsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
-import { unexpected, type ApiClient } from '../api/client.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
@@ -88,7 +89,7 @@ function isNodeCurrent(desired: Fields, present: Fields): boolean {
 }
 
 async function writeNode(
-  client: ApiClient,
+  client: AgentClient,
   { name, content }: ImportItem,
   existing: ImportItem | undefined,
 ): Promise<void> {
@@ -106,7 +107,7 @@ async function writeNode(
   if (checks.length > 0) await client.put('/v1/catalog/register', {}, { ...nodeFields, Checks: checks })
 }
 
-async function hasAgent(client: ApiClient, node: string): Promise<boolean> {
+async function hasAgent(client: AgentClient, node: string): Promise<boolean> {
   const checks = await client.get<readonly Fields[]>(`/v1/health/node/${encodeURIComponent(node)}`)
   return checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
 }
@@ -162,13 +163,8 @@ export const queries: ImportKind = {
   reveals: ({ name, content }) => [{ resource: 'query', name }, ...(text(content.Token) === '' ? [] : [tokenSecrets])],
   write: async (client, { content }, existing) => {
     if (existing !== undefined) await client.put(`/v1/query/${existing.id}`, {}, content)
-    else await post(client, '/v1/query', content)
+    else successful(await client.request('POST', '/v1/query', {}, JSON.stringify(content)))
   },
-}
-
-async function post(client: ApiClient, path: string, body: Fields): Promise<void> {
-  const response = await client.request('POST', path, {}, JSON.stringify(body))
-  if (response.status !== 200) throw unexpected(response)
 }
 
 /** Kinds of service mesh config entries. The API lists entries only by kind. */

@@ -1,8 +1,8 @@
+import type { AgentClient } from '../../api-client/types.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { SkippedRecordList, type CopiedObject } from '../../migration/index.js'
-import type { ApiClient } from '../api/client.js'
 import type { KvPair } from '../kv/keys.js'
 import { readMirrorState } from '../mirror/state.js'
 import { accessKinds, canReadAll } from './acl.js'
@@ -96,7 +96,7 @@ export async function importAll(
   return { outcomes, created, skipped, failures, mayBeIncomplete }
 }
 
-const hasNoAcls = async (client: ApiClient): Promise<boolean> =>
+const hasNoAcls = async (client: AgentClient): Promise<boolean> =>
   (await client.request('GET', '/v1/acl/policies')).status === 401
 
 /** Returns the ACL kinds if both clusters have ACLs enabled. If only the source does, reports them as skipped. */
@@ -155,7 +155,7 @@ const writesOf = ({ added, changed }: ImportStep) => [
   ...changed,
 ]
 
-async function write(to: ApiClient, step: ImportStep, failures: WriteFailure[]): Promise<void> {
+async function write(to: AgentClient, step: ImportStep, failures: WriteFailure[]): Promise<void> {
   const { kind } = step
   for (const { desired, existing } of writesOf(step)) {
     try {

@@ -1,6 +1,7 @@
+import { jsonOf } from '../../api-client/response.js'
+import type { AgentClient, ApiQuery } from '../../api-client/types.js'
 import { errorMessage } from '../../lib/errors.js'
 import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
-import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {
@@ -10,19 +11,18 @@ export interface KeyDifference {
 }
 
 /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
-export async function keyNames(client: ApiClient, query: ApiQuery): Promise<readonly string[]> {
+export async function keyNames(client: AgentClient, query: ApiQuery): Promise<readonly string[]> {
   const response = await client.request('GET', '/v1/kv/', { keys: '', ...query })
   // 404: there are no keys.
   if (response.status === 404) return []
-  if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as readonly string[]
+  return jsonOf<readonly string[]>(response)
 }
 
 /**
  * Compares the KV stores of two clusters one top-level folder at a time, to limit memory use.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function* compareKeys(from: ApiClient, to: ApiClient): AsyncGenerator<KeyDifference> {
+export async function* compareKeys(from: AgentClient, to: AgentClient): AsyncGenerator<KeyDifference> {
   const names = await keyNames(from, { separator: '/' })
   const folders = names.filter(name => name.endsWith('/'))
   for (const folder of folders) yield difference(await pairsAt(from, folder), await pairsAt(to, folder))
@@ -37,7 +37,7 @@ export async function* compareKeys(from: ApiClient, to: ApiClient): AsyncGenerat
 }
 
 /** Reads a key or a folder. Since 1.22, Consul rejects a path with a name such as `a%20b`, but lists such a key. */
-export async function pairsAt(client: ApiClient, name: string): Promise<readonly KvPair[]> {
+export async function pairsAt(client: AgentClient, name: string): Promise<readonly KvPair[]> {
   const isFolder = name.endsWith('/')
   try {
     return await kvPairs(client, name, isFolder ? { recurse: '' } : {})
@@ -67,7 +67,7 @@ export const concurrency = 32
  * @param onError called for each write that fails
  */
 export async function writeKeys(
-  to: ApiClient,
+  to: AgentClient,
   pairs: readonly KvPair[],
   onError: (key: string, error: unknown) => void,
 ): Promise<void> {

@@ -1,3 +1,4 @@
+import type { AgentClient } from '../../api-client/types.js'
 import {
   allPublic,
   exposedNames,
@@ -9,15 +10,14 @@ import {
   type PublicFilter,
 } from '../../migration/index.js'
 import { MusterError } from '../../lib/errors.js'
-import type { ApiClient } from '../api/client.js'
 import { keyNames } from './keys.js'
 import type { ClusterPair } from './types.js'
 
-const publicFilter = (side: 'source' | 'destination', client: ApiClient): PublicFilter =>
+const publicFilter = (side: 'source' | 'destination', client: AgentClient): PublicFilter =>
   publicAt(side, (path, body) => client.withToken('').request('POST', path, {}, body))
 
 /** Consul before 1.9 does not report its default policy, and counts as denying. */
-const allowsByDefault = async (client: ApiClient): Promise<boolean> =>
+const allowsByDefault = async (client: AgentClient): Promise<boolean> =>
   (await client.request('GET', '/v1/status/leader')).headers['x-consul-default-acl-policy'] === 'allow'
 
 /** Stops an import whose destination would serve data to anyone that the source serves only with a token. */

@@ -1,10 +1,10 @@
-import type { ApiClient } from '../api/client.js'
+import type { AgentClient } from '../../api-client/types.js'
 import type { CopiedObject, SkippedRecordList } from '../../migration/index.js'
 import type { ObjectName } from './prune/types.js'
 
 export interface ClusterPair {
-  readonly from: ApiClient
-  readonly to: ApiClient
+  readonly from: AgentClient
+  readonly to: AgentClient
 }
 
 /** An object in a form that can be written to another cluster. */
@@ -18,7 +18,7 @@ export interface ImportItem {
 }
 
 export interface ImportReadContext {
-  readonly client: ApiClient
+  readonly client: AgentClient
   readonly skipped: SkippedRecordList
   /** Wall-clock milliseconds. */
   readonly now: number
@@ -42,5 +42,5 @@ export interface ImportKind {
    * Creates the object, or replaces `existing` if given.
    * @throws MusterError CLI_ANSWER
    */
-  readonly write: (client: ApiClient, desired: ImportItem, existing: ImportItem | undefined) => Promise<void>
+  readonly write: (client: AgentClient, desired: ImportItem, existing: ImportItem | undefined) => Promise<void>
 }

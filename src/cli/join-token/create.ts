@@ -1,3 +1,4 @@
+import { jsonOf } from '../../api-client/response.js'
 import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
 import { MusterError } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
@@ -75,7 +76,7 @@ export const command: CliCommand = {
       Ephemeral: flagIsSet(flags, 'ephemeral'),
       Description: flagValue(flags, 'description'),
     }
-    const token = JSON.parse((await client.put('/v1/acl/join-token', {}, request)).body) as CreatedJoinTokenJson
+    const token = jsonOf<CreatedJoinTokenJson>(await client.put('/v1/acl/join-token', {}, request))
     if (json) printJson(io, token)
     else io.out(`${token.Token}\n`)
     return 0

@@ -1,7 +1,8 @@
+import { successful } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import { isJoinString, joinTokenId, parseJoinString } from '../../model/acl/join-string.js'
 import { clientFlags } from '../api/client-settings.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
 
@@ -20,8 +21,7 @@ export const command: CliCommand = {
     const text = (await readDataText(argument, io)).trim()
     const id = isJoinString(text) ? joinTokenId(parseJoinString(text).secret) : text
     const client = await ApiClient.connect(flags, io)
-    const response = await client.request('DELETE', `/v1/acl/join-token/${encodeURIComponent(id)}`)
-    if (response.status !== 200) throw unexpected(response)
+    successful(await client.request('DELETE', `/v1/acl/join-token/${encodeURIComponent(id)}`))
     io.out(`Revoked the join token ${id}.\n`)
     return 0
   },

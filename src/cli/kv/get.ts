@@ -1,11 +1,13 @@
+import { unexpected } from '../../api-client/response.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { tryReadOrigins } from '../api/origins.js'
-import { reportEmpty, whyHidden } from '../api/hidden-results.js'
+import { whyHidden } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { reportEmpty } from '../output/report-empty.js'
 import { keyArgument, kvQuery, kvPath, type KvPair } from './keys.js'
 
 export const command: CliCommand = {

@@ -1,6 +1,7 @@
+import { unexpected, successful } from '../../api-client/response.js'
+import type { AgentClient, ApiQuery } from '../../api-client/types.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import type { KvEntryJson } from '../../model/api/data.js'
-import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
@@ -26,7 +27,7 @@ export const kvPath = (key: string): string => `/v1/kv/${pathSegment(key)}`
  * Returns the matching entries, or none for a 404.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function kvPairs(client: ApiClient, key: string, query: ApiQuery): Promise<readonly KvPair[]> {
+export async function kvPairs(client: AgentClient, key: string, query: ApiQuery): Promise<readonly KvPair[]> {
   return (await kvQuery(client, key, query)).pairs
 }
 
@@ -45,7 +46,7 @@ export interface KvListing {
  * @throws as {@link kvPairs}
  */
 export async function kvQuery(
-  client: ApiClient,
+  client: AgentClient,
   key: string,
   query: ApiQuery,
   signal?: AbortSignal,
@@ -78,14 +79,13 @@ export async function kvQuery(
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function kvWrite(
-  client: ApiClient,
+  client: AgentClient,
   method: 'PUT' | 'DELETE',
   key: string,
   query: ApiQuery,
   body?: Buffer,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const response = await client.request(method, kvPath(key), query, body, signal)
-  if (response.status !== 200) throw unexpected(response)
+  const response = successful(await client.request(method, kvPath(key), query, body, signal))
   return response.body.trim() === 'true'
 }

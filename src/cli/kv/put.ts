@@ -1,5 +1,6 @@
+import type { ApiQuery } from '../../api-client/types.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { ApiClient, type ApiQuery } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { unwrapBase64, readData, readDataText } from '../input/data-argument.js'

@@ -1,7 +1,8 @@
+import { unexpected } from '../../api-client/response.js'
 import { tryParseObject, objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { jsonText } from '../../lib/json/write.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { kvWrite } from './keys.js'
 import type { KeyChange } from './sync-plan.js'
 

@@ -1,7 +1,8 @@
+import { jsonOf, successful } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
 import type { InstanceJson } from '../../model/api/catalog.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
@@ -50,8 +51,7 @@ export async function createSession(
   let response = await create(`${times.ttlSeconds}s`)
   const [, minimum] = (response.status === 200 ? null : minimumTtl.exec(response.body)) ?? []
   if (minimum !== undefined) response = await create(minimum)
-  if (response.status !== 200) throw unexpected(response)
-  const { ID: id } = JSON.parse(response.body) as { ID: string }
+  const { ID: id } = jsonOf<{ ID: string }>(response)
   const lost = new AbortController()
   const closing = new AbortController()
   const renew = async (limited: AbortSignal): Promise<boolean> => {
@@ -67,8 +67,7 @@ export async function createSession(
     close: async () => {
       closing.abort()
       await renewing
-      const response = await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, responseDeadline())
-      if (response.status !== 200) throw unexpected(response)
+      successful(await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, responseDeadline()))
     },
   }
 }

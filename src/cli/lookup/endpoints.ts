@@ -1,10 +1,12 @@
 // Reads the endpoints of a name from the verdict of the agent's own DNS server, so that the two cannot disagree.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { jsonOf } from '../../api-client/response.js'
+import type { ApiQuery, AgentResponse } from '../../api-client/types.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { EndpointJson, DnsVerdictJson } from '../../model/api/dns.js'
-import { unexpected, type AgentResponse, type ApiClient, type ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
@@ -56,8 +58,7 @@ const get = (client: ApiClient, path: string, query: ApiQuery = {}): Promise<Age
 async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndpoints> {
   const response = await get(client, '/v1/agent/dns/verdict', { name })
   if (response.status === 404) throw await unsupportedCommand(client, 'lookup')
-  if (response.status !== 200) throw unexpected(response)
-  const verdict = JSON.parse(response.body) as DnsVerdictJson
+  const verdict = jsonOf<DnsVerdictJson>(response)
   if (verdict.Instances.some(instance => !('Endpoint' in instance))) throw await unsupportedCommand(client, 'lookup')
   const endpoints = verdict.Instances.flatMap(({ Endpoint }) => Endpoint ?? [])
   const hidden = whyHidden(response)

@@ -1,4 +1,5 @@
 import PQueue from 'p-queue'
+import { jsonOf } from '../../api-client/response.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
@@ -7,7 +8,6 @@ import { printable } from '../../lib/text/printable.js'
 import type { CheckJson } from '../../model/api/catalog.js'
 import type { SettingJson } from '../../model/api/config.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
-import { unexpected } from '../api/client.js'
 import { dnsSettingsOf, settingsPath, type DnsSettings } from '../api/dns-settings.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { isTransient } from '../api/is-transient.js'
@@ -129,15 +129,13 @@ async function firstShortfall(target: Target, names: readonly string[], minimum:
 async function readDnsSettings({ client }: Target): Promise<DnsSettings> {
   const response = await client.request('GET', settingsPath, {}, undefined, responseDeadline())
   if (response.status === 404) return dnsSettingsOf([])
-  if (response.status !== 200) throw unexpected(response)
-  return dnsSettingsOf(JSON.parse(response.body) as readonly SettingJson[])
+  return dnsSettingsOf(jsonOf<readonly SettingJson[]>(response))
 }
 
 /** A consistent read fails without a quorum. */
 async function readCurrent<Row>({ client }: Target, path: string) {
   const response = await client.request('GET', path, { consistent: '' }, undefined, responseDeadline())
-  if (response.status !== 200) throw unexpected(response)
-  return { list: JSON.parse(response.body) as readonly Row[], isPartial: whyHidden(response) !== undefined }
+  return { list: jsonOf<readonly Row[]>(response), isPartial: whyHidden(response) !== undefined }
 }
 
 const markerId = ({ serviceId }: Target): string =>

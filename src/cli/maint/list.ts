@@ -2,9 +2,10 @@ import { printable } from '../../lib/text/printable.js'
 import type { CheckJson } from '../../model/api/catalog.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import type { ApiClient } from '../api/client.js'
-import { getList, reportEmpty } from '../api/hidden-results.js'
+import { getList } from '../api/hidden-results.js'
 import { printJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
+import { reportEmpty } from '../output/report-empty.js'
 
 export async function listMaintenance(client: ApiClient, isJson: boolean, io: Io): Promise<void> {
   const { body, hidden } = await getList<Record<string, CheckJson>>(client, '/v1/agent/checks')

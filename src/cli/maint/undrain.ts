@@ -1,9 +1,10 @@
+import { jsonOf } from '../../api-client/response.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import type { EndMaintenanceResult } from '../../model/end-maintenance.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { isTransient } from '../api/is-transient.js'
 import type { Io } from '../output/io.js'
 
@@ -49,8 +50,7 @@ async function request(client: ApiClient, service: string | undefined, ms: numbe
     throw new MusterError('CLI_UNSUPPORTED', `the agent at ${client.endpoint} does not support -disable with -wait`, {
       hint: 'maintenance mode is unchanged; end it without -wait, or set -http-addr to a current muster agent',
     })
-  if (response.status !== 200) throw unexpected(response)
-  return JSON.parse(response.body) as EndMaintenanceResult
+  return jsonOf<EndMaintenanceResult>(response)
 }
 
 function obstacleOf({ State, Checks }: EndMaintenanceResult, service = ''): string {

@@ -1,8 +1,9 @@
+import type { ApiQuery } from '../../api-client/types.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { count } from '../../lib/text/count.js'
 import type { CheckJson } from '../../model/api/catalog.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
-import type { ApiClient, ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import type { Io } from '../output/io.js'
 
 const maxAgents = 50

@@ -1,7 +1,8 @@
+import { jsonOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import type { ExportJson } from '../../model/api/agent.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import type { CliCommand } from '../command.js'
@@ -25,8 +26,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const response = await client.request('GET', '/v1/agent/export')
     if (response.status === 404) throw await unsupportedCommand(client, 'services export')
-    if (response.status !== 200) throw unexpected(response)
-    const { Text, Variables, Skipped, Warnings } = JSON.parse(response.body) as ExportJson
+    const { Text, Variables, Skipped, Warnings } = jsonOf<ExportJson>(response)
     io.out(Text)
     for (const warning of [...Skipped, ...Warnings]) io.err(`Warning: ${printable(warning)}\n`)
     if (Text === '')

@@ -1,5 +1,6 @@
+import type { ApiQuery } from '../../api-client/types.js'
 import type { OverrideJson } from '../../model/api/agent.js'
-import type { ApiClient, ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { localTime } from '../changes/local-time.js'
 
 const maxPrinted = 20

@@ -1,7 +1,9 @@
+import { unexpected } from '../../api-client/response.js'
+import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import { previousRelease } from '../../version.js'
-import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 
 /** Reads the fleet status. An incomplete status is an error, since a deployment would seem to have passed. */
 export async function requestStatus(client: ApiClient, query: ApiQuery, signal?: AbortSignal): Promise<FleetStatus> {

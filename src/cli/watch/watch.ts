@@ -1,3 +1,4 @@
+import { unexpected } from '../../api-client/response.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { openInput } from '../../lib/process/pipes.js'
@@ -12,7 +13,7 @@ import {
   type WatchSource,
 } from '../../consumers/watch/index.js'
 import { failureOf, startChild } from '../../lib/process/child.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { watchRequest } from '../api/watch-request.js'
 import type { CliCommand } from '../command.js'

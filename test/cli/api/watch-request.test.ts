@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import t from 'tap'
-import type { ApiClient, ApiQuery } from '../../../src/cli/api/client.js'
+import type { ApiQuery } from '../../../src/api-client/types.js'
+import type { ApiClient } from '../../../src/cli/api/client.js'
 import { watchRequest } from '../../../src/cli/api/watch-request.js'
 
 const { signal } = new AbortController()

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { jsonOf } from '../../../api-client/response.js'
 import { decodeText } from '../../../lib/text/decode-text.js'
 import { replaceSecretFile } from '../../../lib/fs/durable-files.js'
 import { errorMessage } from '../../../lib/errors.js'
@@ -7,7 +8,7 @@ import { flagValue } from '../../../lib/process/flags.js'
 import type { TokenJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import { ApiClient, unexpected } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import type { Io } from '../../output/io.js'
 import { pairs } from '../../input/pairs.js'
@@ -38,9 +39,7 @@ export const command: CliCommand = {
       const bearer = await bearerOf(flagValue(flags, 'bearer-token-file') ?? '', io)
       const client = await ApiClient.connect(flags, io)
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
-      const response = await client.request('POST', '/v1/acl/login', {}, body)
-      if (response.status !== 200) throw unexpected(response)
-      const { SecretID } = JSON.parse(response.body) as TokenJson
+      const { SecretID } = jsonOf<TokenJson>(await client.request('POST', '/v1/acl/login', {}, body))
       await replaceSecretFile(path.resolve(io.cwd, sink), SecretID).catch((error: unknown) => {
         throw aclCommandError(`Cannot write ${sink}: ${errorMessage(error)}`, 'choose another -token-sink-file')
       })

@@ -1,6 +1,7 @@
+import { successful } from '../../../api-client/response.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags } from '../flags.js'
-import { ApiClient, unexpected } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 
 export const command: CliCommand = {
@@ -12,7 +13,6 @@ export const command: CliCommand = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error destroying token', async () => {
       const client = await ApiClient.connect(flags, io)
-      const response = await client.request('POST', '/v1/acl/logout')
-      if (response.status !== 200) throw unexpected(response)
+      successful(await client.request('POST', '/v1/acl/logout'))
     }),
 }

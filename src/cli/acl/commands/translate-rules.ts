@@ -1,10 +1,11 @@
+import { successful } from '../../../api-client/response.js'
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { translateLegacyRules } from '../../../policy/index.js'
 import { accessorOf, resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import { ApiClient, unexpected } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { readDataText } from '../../input/data-argument.js'
 
@@ -36,8 +37,7 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const id =
         accessor === undefined ? await accessorOf(client, secret ?? '') : await resolveId(client, 'token', accessor)
-      const response = await client.request('GET', `/v1/acl/rules/translate/${id}`)
-      if (response.status !== 200) throw unexpected(response)
+      const response = successful(await client.request('GET', `/v1/acl/rules/translate/${id}`))
       io.out(`${response.body}\n`)
     })
   },

@@ -1,10 +1,11 @@
+import { jsonOf } from '../../../api-client/response.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import type { PolicyJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag } from '../flags.js'
 import { linksFromFlags } from '../link-flags.js'
 import { printPolicy } from '../format-objects.js'
-import { ApiClient, unexpected } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
@@ -41,8 +42,7 @@ export const command: CliCommand = {
       if (another !== undefined) throw aclCommandError('Can only preview a single templated policy at a time.')
       const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(templated.TemplateName)}`
       const response = await client.request('POST', path, {}, JSON.stringify(templated.TemplateVariables ?? {}))
-      if (response.status !== 200) throw unexpected(response)
-      printPolicy(io, flags, JSON.parse(response.body) as PolicyJson)
+      printPolicy(io, flags, jsonOf<PolicyJson>(response))
     })
   },
 }

@@ -1,5 +1,6 @@
 import { count } from '../../../lib/text/count.js'
 import type { CreatedJoinTokenJson } from '../../../model/api/acl.js'
+import { putObject } from '../../acl/api.js'
 import type { ApiClient } from '../../api/client.js'
 
 /** The fewest that tolerate a failure. */
@@ -7,10 +8,8 @@ const recommendedServers = 3
 
 /** Creates a join token for each server that is still missing and one for client agents, and says how to use them. */
 export async function joinInstructions(admin: ApiClient): Promise<string> {
-  const create = async (Server: boolean): Promise<CreatedJoinTokenJson> => {
-    const { body } = await admin.put('/v1/acl/join-token', {}, { Server, Description: 'muster init' })
-    return JSON.parse(body) as CreatedJoinTokenJson
-  }
+  const create = (Server: boolean): Promise<CreatedJoinTokenJson> =>
+    putObject(admin, '/v1/acl/join-token', { Server, Description: 'muster init' })
   const missing = recommendedServers - (await admin.get<readonly string[]>('/v1/status/peers')).length
   const servers: CreatedJoinTokenJson[] = []
   while (servers.length < missing) servers.push(await create(true))

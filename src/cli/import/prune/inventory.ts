@@ -1,5 +1,7 @@
 // Lists what a cluster has, including what an import would skip. Each list is in the order of deletion.
 
+import { successful } from '../../../api-client/response.js'
+import type { AgentClient } from '../../../api-client/types.js'
 import { isExportedCopy } from '../../../migration/index.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import { text } from '../../../lib/data/field-values.js'
@@ -7,7 +9,6 @@ import { grouped } from '../../../lib/data/grouped.js'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { serfHealthCheckId } from '../../../model/catalog/health.js'
-import { unexpected, type ApiClient } from '../../api/client.js'
 import { readOrigins } from '../../api/origins.js'
 import { kvWrite, type KvPair } from '../../kv/keys.js'
 import { bindingRuleName, isBuiltin } from '../acl.js'
@@ -18,12 +19,11 @@ import { referenceOf, type ListedObject, type SourceObject } from './types.js'
 /** A stale read could lack an object that exists. */
 const consistent = { consistent: '' }
 
-const rows = async (client: ApiClient, path: string): Promise<readonly Fields[]> =>
+const rows = async (client: AgentClient, path: string): Promise<readonly Fields[]> =>
   objectsOf(await client.get(path, consistent))
 
-const deleteAt = (path: string, id: unknown) => async (client: ApiClient) => {
-  const response = await client.request('DELETE', `${path}/${encodeURIComponent(text(id))}`)
-  if (response.status !== 200) throw unexpected(response)
+const deleteAt = (path: string, id: unknown) => async (client: AgentClient) => {
+  successful(await client.request('DELETE', `${path}/${encodeURIComponent(text(id))}`))
 }
 
 const managedBy = (origin: unknown) =>
@@ -56,7 +56,7 @@ function listedToken(row: Fields, ownAccessor: string): ListedObject {
 }
 
 /** @param ownAccessor the token that the client uses */
-export async function listAclObjects(client: ApiClient, ownAccessor = ''): Promise<readonly ListedObject[]> {
+export async function listAclObjects(client: AgentClient, ownAccessor = ''): Promise<readonly ListedObject[]> {
   const list = async (kind: string, path: string, nameOf = ({ Name }: Fields) => text(Name)) =>
     (await rows(client, `/v1/acl/${kind.replace(' ', '-')}`))
       .filter(row => !isBuiltin(row))
@@ -78,7 +78,7 @@ export async function listAclObjects(client: ApiClient, ownAccessor = ''): Promi
 }
 
 const listQueries = async (
-  client: ApiClient,
+  client: AgentClient,
   origins?: ReadonlyMap<string, string>,
 ): Promise<readonly ListedObject[]> =>
   (await rows(client, '/v1/query'))
@@ -94,7 +94,7 @@ const listQueries = async (
 
 /** Lists the selected nodes, each followed by its services and checks. */
 async function listNodes(
-  client: ApiClient,
+  client: AgentClient,
   isSelected: (node: Fields, checks: readonly Fields[]) => boolean,
 ): Promise<readonly ListedObject[]> {
   const all = await rows(client, '/v1/catalog/nodes')
@@ -116,7 +116,7 @@ function nodeObjects(row: Fields, services: readonly Fields[], checks: readonly 
   const part = (kind: string, id: unknown) => ({ kind, name: partName(node.name, text(id)) })
   const entry = ({ CreateIndex }: Fields, selector: Fields) => ({
     identity: String(CreateIndex),
-    remove: (client: ApiClient) => client.put('/v1/catalog/deregister', {}, { Node: node.name, ...selector }),
+    remove: (client: AgentClient) => client.put('/v1/catalog/deregister', {}, { Node: node.name, ...selector }),
   })
   return [
     { ...node, ...entry(row, {}) },
@@ -147,7 +147,7 @@ const listedKey = ({ key, createIndex, modifyIndex, session }: KvPair, origin: s
 })
 
 /** Reads one top-level folder at a time, and retains no values, to limit memory use. */
-async function listKeys(client: ApiClient): Promise<readonly ListedObject[]> {
+async function listKeys(client: AgentClient): Promise<readonly ListedObject[]> {
   const origins = await readOrigins(client, 'key', {})
   const names = await keyNames(client, { separator: '/' })
   const folders = names.filter(name => name.endsWith('/'))
@@ -164,7 +164,7 @@ async function listKeys(client: ApiClient): Promise<readonly ListedObject[]> {
  * @param excluded the key prefixes that the destination has taken over
  */
 export async function listDestinationData(
-  client: ApiClient,
+  client: AgentClient,
   excluded: readonly string[],
 ): Promise<readonly ListedObject[]> {
   const declared = await readOrigins(client, 'node', {})
@@ -182,7 +182,7 @@ export async function listDestinationData(
 
 /** Lists the source's queries, keys, and those of its nodes that are among the `present` objects. */
 export async function listSourceData(
-  client: ApiClient,
+  client: AgentClient,
   present: readonly ListedObject[],
 ): Promise<readonly SourceObject[]> {
   const references = new Set(present.map(referenceOf))

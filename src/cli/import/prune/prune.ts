@@ -1,5 +1,5 @@
+import type { AgentClient } from '../../../api-client/types.js'
 import { errorMessage, MusterError } from '../../../lib/errors.js'
-import type { ApiClient } from '../../api/client.js'
 import { readMirrorState } from '../../mirror/state.js'
 import type { WriteFailure } from '../import.js'
 import type { ClusterPair } from '../types.js'
@@ -90,7 +90,7 @@ interface Destination {
   readonly readsAll: boolean
 }
 
-async function readDestination(client: ApiClient): Promise<Destination> {
+async function readDestination(client: AgentClient): Promise<Destination> {
   const { hasAcls, accessor, readsAll } = await readTokenAccess(client)
   return {
     acls: hasAcls ? await listAclObjects(client, accessor) : [],
@@ -99,7 +99,7 @@ async function readDestination(client: ApiClient): Promise<Destination> {
   }
 }
 
-async function readSource(client: ApiClient, { acls, data }: Destination) {
+async function readSource(client: AgentClient, { acls, data }: Destination) {
   const { hasAcls, readsAll } = await readTokenAccess(client)
   // Lists of ACL objects are never filtered: a token reads all of them or none.
   const comparesAcls = hasAcls && acls.length > 0
@@ -111,7 +111,7 @@ async function readSource(client: ApiClient, { acls, data }: Destination) {
 }
 
 async function deletePrunable(
-  to: ApiClient,
+  to: AgentClient,
   absent: readonly AbsentObject[],
 ): Promise<Pick<PruneReport, 'absent' | 'failures'>> {
   const results = [...absent]

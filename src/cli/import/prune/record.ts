@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
+import { unexpected } from '../../../api-client/response.js'
+import type { AgentClient } from '../../../api-client/types.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, sameData, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { ImportRecordJson } from '../../../model/api/operator.js'
 import { maxImportedObjects } from '../../../model/import-record.js'
-import { unexpected, type ApiClient } from '../../api/client.js'
 import { readMirrorState } from '../../mirror/state.js'
 import type { ClusterPair } from '../types.js'
 import { referenceOf, type ListedObject } from './types.js'
@@ -22,7 +23,7 @@ const fingerprintsIn = ({ Objects }: ImportRecordJson['Sources'][number]): reado
   Objects.match(/\S+/g) ?? []
 
 /** Consul has no cluster ID. It counts as the same cluster while it has one of the servers of the previous import. */
-async function identify(client: ApiClient): Promise<readonly string[]> {
+async function identify(client: AgentClient): Promise<readonly string[]> {
   const { ClusterID = '' } = (await readMirrorState(client)) ?? {}
   if (ClusterID !== '') return [ClusterID]
   const { Servers } = await client.get<Fields>('/v1/operator/raft/configuration')
@@ -76,7 +77,7 @@ export class SourceRecord {
    * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
    */
   async write(
-    to: ApiClient,
+    to: AgentClient,
     imported: readonly ListedObject[],
     all: readonly ListedObject[] | undefined,
   ): Promise<number> {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import type { AgentClient } from '../../../api-client/types.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, tryParseObject } from '../../../lib/data/plain-data.js'
-import type { ApiClient } from '../../api/client.js'
 import { isManagement } from '../acl.js'
 
 export interface TokenAccess {
@@ -11,7 +11,7 @@ export interface TokenAccess {
   readonly readsAll: boolean
 }
 
-export async function readTokenAccess(client: ApiClient): Promise<TokenAccess> {
+export async function readTokenAccess(client: AgentClient): Promise<TokenAccess> {
   const { status, body } = await client.request('GET', '/v1/acl/token/self')
   if (status === 401) {
     // A client agent without ACL settings reports them as disabled even if its servers filter every list.

@@ -1,4 +1,4 @@
-import type { ApiClient } from '../../api/client.js'
+import type { AgentClient } from '../../../api-client/types.js'
 
 /** Identifies an object in both clusters. `kind` is the title of its kind. */
 export interface ObjectName {
@@ -26,7 +26,7 @@ export interface ListedObject extends SourceObject {
   /** The cluster manages it, so it is not worth reporting unless it was imported. */
   readonly isManaged?: boolean
   /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
-  readonly remove: (client: ApiClient) => Promise<unknown>
+  readonly remove: (client: AgentClient) => Promise<unknown>
 }
 
 /** An object of the destination that the source does not have. */

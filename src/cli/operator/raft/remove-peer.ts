@@ -1,5 +1,6 @@
+import { unexpected } from '../../../api-client/response.js'
 import { flagValue } from '../../../lib/process/flags.js'
-import { ApiClient, unexpected } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
 import { errorLines } from '../../output/error-lines.js'
