@@ -1,6 +1,6 @@
 // What a drain does when the cluster fails it halfway. A stub stands in for the agent.
 import t, { type Test } from 'tap'
-import { kvPath } from '../../src/cli/kv/keys.js'
+import { kvPath } from '../../src/api-client/kv.js'
 import { startApiStub, type StubResponse } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 

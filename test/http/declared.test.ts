@@ -1,7 +1,7 @@
 import t from 'tap'
 import { createQuery, register, setOrigin, type Catalog } from '../../src/catalog/index.js'
 import { ApiClient } from '../../src/cli/api/client.js'
-import { readOrigins } from '../../src/cli/api/origins.js'
+import { readOrigins } from '../../src/api-client/origins.js'
 import type { Io } from '../../src/cli/output/io.js'
 import { together } from '../../src/declared/transactions.js'
 import { addPolicy, addToken, byName } from '../acl/store/requests.js'

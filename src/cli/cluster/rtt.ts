@@ -6,7 +6,7 @@ import { flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import { getList } from '../api/hidden-results.js'
+import { getList } from '../../api-client/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 

@@ -7,7 +7,7 @@ import { printable } from '../../lib/text/printable.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
 import { fleetFileName } from '../../model/fleet-file.js'
 import { clientFlags } from '../api/client-settings.js'
-import { readMirrorState } from '../mirror/state.js'
+import { readMirrorState } from '../../api-client/mirror-state.js'
 import type { Invocation } from './invocation.js'
 
 const ownFlags = ['init', 'dir', 'user', 'sudo', 'target', ...clientFlags.map(({ name }) => name)]

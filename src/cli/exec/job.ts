@@ -3,7 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import type { EventJson } from '../../model/api/data.js'
 import { jobEvent, type JobLocation } from '../../model/consumers/exec-job.js'
 import type { ApiClient } from '../api/client.js'
-import { kvQuery, kvWrite } from '../kv/keys.js'
+import { kvQuery, kvWrite } from '../../api-client/kv.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 

@@ -4,7 +4,7 @@ import type { ProblemJson } from '../../model/api/agent.js'
 import type { PreparedQueryJson } from '../../model/api/data.js'
 import type { DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient } from '../api/client.js'
-import { tryReadOrigins } from '../api/origins.js'
+import { tryReadOrigins } from '../../api-client/origins.js'
 import { optional } from './optional.js'
 
 /** An outage must not hold up the rest of the explanation. */

@@ -1,7 +1,7 @@
 import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
-import { getList } from '../api/hidden-results.js'
+import { getList } from '../../api-client/hidden-results.js'
 
 /** Returns undefined if the agent rejects the request. */
 export const optional = <Body>(client: ApiClient, path: string, query: ApiQuery = {}): Promise<Body | undefined> =>

@@ -1,7 +1,7 @@
 import { jsonOf } from '../../api-client/response.js'
 import type { AgentClient, ApiQuery } from '../../api-client/types.js'
 import { errorMessage } from '../../lib/errors.js'
-import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
+import { kvPairs, kvWrite, type KvPair } from '../../api-client/kv.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {

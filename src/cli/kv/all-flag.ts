@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
-import { isWholeStore } from './keys.js'
+import { isWholeStore } from '../../api-client/kv.js'
 
 export const allFlag = { name: 'all', type: 'bool', help: 'allow deleting keys from the whole store' } as const
 

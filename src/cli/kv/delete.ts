@@ -3,7 +3,7 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { allFlag, checkAllFlag } from './all-flag.js'
-import { keyArgument, kvWrite } from './keys.js'
+import { keyArgument, kvWrite } from '../../api-client/kv.js'
 
 export const command: CliCommand = {
   usage: 'kv delete [options] KEY_OR_PREFIX',

@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { isWholeStore, keyArgument, kvQuery } from './keys.js'
+import { isWholeStore, keyArgument, kvQuery } from '../../api-client/kv.js'
 
 export const command: CliCommand = {
   usage: 'kv export [options] [PREFIX]',

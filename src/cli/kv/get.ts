@@ -3,12 +3,12 @@ import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import { tryReadOrigins } from '../api/origins.js'
-import { whyHidden } from '../api/hidden-results.js'
+import { tryReadOrigins } from '../../api-client/origins.js'
+import { whyHidden } from '../../api-client/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { reportEmpty } from '../output/report-empty.js'
-import { keyArgument, kvQuery, kvPath, type KvPair } from './keys.js'
+import { keyArgument, kvQuery, kvPath, type KvPair } from '../../api-client/kv.js'
 
 export const command: CliCommand = {
   usage: 'kv get [options] KEY_OR_PREFIX',

@@ -5,11 +5,11 @@ import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import { tryReadOrigins } from '../api/origins.js'
+import { tryReadOrigins } from '../../api-client/origins.js'
 import type { CliCommand } from '../command.js'
 import { unwrapBase64, readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
-import { keyArgument, kvPairs, kvWrite } from './keys.js'
+import { keyArgument, kvPairs, kvWrite } from '../../api-client/kv.js'
 import { parseUserJson } from '../input/parse-json.js'
 
 interface ExportedKey {

@@ -4,7 +4,7 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { unwrapBase64, readData, readDataText } from '../input/data-argument.js'
-import { keyArgument, kvWrite } from './keys.js'
+import { keyArgument, kvWrite } from '../../api-client/kv.js'
 
 export const command: CliCommand = {
   usage: 'kv put [options] KEY [DATA]',

@@ -1,7 +1,7 @@
 import { listKeyFiles, unreadable, type KeySource } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
-import type { KvPair } from './keys.js'
+import type { KvPair } from '../../api-client/kv.js'
 
 /** `index` is the ModifyIndex that the key must still have, or 0 if it must not exist. */
 export interface KeyChange {

@@ -3,7 +3,7 @@ import { tryParseObject, objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { jsonText } from '../../lib/json/write.js'
 import type { ApiClient } from '../api/client.js'
-import { kvWrite } from './keys.js'
+import { kvWrite } from '../../api-client/kv.js'
 import type { KeyChange } from './sync-plan.js'
 
 /** The default limits of a transaction, in muster and in Consul. */

@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
-import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
+import { kvQuery, kvWrite, type KvPair } from '../../api-client/kv.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { lockKey, lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'

@@ -8,7 +8,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { EndpointJson, DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient } from '../api/client.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
-import { whyHidden } from '../api/hidden-results.js'
+import { whyHidden } from '../../api-client/hidden-results.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
 import { lastResortReason } from '../explain/selection.js'
 

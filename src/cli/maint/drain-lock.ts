@@ -3,7 +3,7 @@ import { pause } from '../../lib/async/pause.js'
 import { MusterError } from '../../lib/errors.js'
 import { drainLockKey } from '../../model/lock-keys.js'
 import type { ApiClient } from '../api/client.js'
-import { kvWrite } from '../kv/keys.js'
+import { kvWrite } from '../../api-client/kv.js'
 import { createSession } from '../lock/session.js'
 import { responseDeadline } from '../lock/types.js'
 

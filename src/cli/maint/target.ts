@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import type { AnyAgentServiceJson } from '../../model/api/agent.js'
 import type { ApiClient } from '../api/client.js'
-import { getList } from '../api/hidden-results.js'
+import { getList } from '../../api-client/hidden-results.js'
 
 /** What goes into maintenance mode. */
 export interface Target {

@@ -10,7 +10,7 @@ import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
 import { connectToSource } from '../import/source.js'
 import type { Io } from '../output/io.js'
-import { readMirrorState } from './state.js'
+import { readMirrorState } from '../../api-client/mirror-state.js'
 import { grouped } from '../../lib/data/grouped.js'
 
 export const command: CliCommand = {

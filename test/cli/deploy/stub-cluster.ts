@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { kvPath } from '../../../src/cli/kv/keys.js'
+import { kvPath } from '../../../src/api-client/kv.js'
 import { startApiStub, type StubResponse } from '../../support/api-stub.js'
 import { Workspace, type Files } from './support.js'
 

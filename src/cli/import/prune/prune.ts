@@ -1,6 +1,6 @@
 import type { AgentClient } from '../../../api-client/types.js'
 import { errorMessage, MusterError } from '../../../lib/errors.js'
-import { readMirrorState } from '../../mirror/state.js'
+import { readMirrorState } from '../../../api-client/mirror-state.js'
 import type { WriteFailure } from '../import.js'
 import type { ClusterPair } from '../types.js'
 import { listAclObjects, listDestinationData, listSourceData } from './inventory.js'

@@ -6,7 +6,7 @@ import { objectsOf, sameData, type Fields } from '../../../lib/data/plain-data.j
 import { MusterError } from '../../../lib/errors.js'
 import type { ImportRecordJson } from '../../../model/api/operator.js'
 import { maxImportedObjects } from '../../../model/import-record.js'
-import { readMirrorState } from '../../mirror/state.js'
+import { readMirrorState } from '../../../api-client/mirror-state.js'
 import type { ClusterPair } from '../types.js'
 import { referenceOf, type ListedObject } from './types.js'
 

@@ -1,6 +1,6 @@
-import { jsonOf } from '../../api-client/response.js'
-import type { AgentClient, ApiQuery } from '../../api-client/types.js'
-import type { DeclaredListJson } from '../../model/api/catalog.js'
+import { jsonOf } from './response.js'
+import type { AgentClient, ApiQuery } from './types.js'
+import type { DeclaredListJson } from '../model/api/catalog.js'
 
 /**
  * Returns the positions at which the servers' files declare objects, by ID. Consul declares none.

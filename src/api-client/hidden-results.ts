@@ -1,7 +1,7 @@
 // Tells a list that ACLs have emptied from one that is empty.
-import { jsonOf } from '../../api-client/response.js'
-import type { AgentResponse, AgentClient, ApiQuery } from '../../api-client/types.js'
-import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
+import { jsonOf } from './response.js'
+import type { AgentResponse, AgentClient, ApiQuery } from './types.js'
+import { mayBeFilteredHeader } from '../model/acl/filter-headers.js'
 
 /** Returns why a successful read may lack entries, or undefined if it is complete. */
 export function whyHidden({ headers }: Pick<AgentResponse, 'headers'>): string | undefined {

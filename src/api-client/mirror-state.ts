@@ -1,6 +1,6 @@
-import { jsonOf } from '../../api-client/response.js'
-import type { AgentClient } from '../../api-client/types.js'
-import type { MirrorStateJson } from '../../model/api/operator.js'
+import { jsonOf } from './response.js'
+import type { AgentClient } from './types.js'
+import type { MirrorStateJson } from '../model/api/operator.js'
 
 /** Resolves with undefined for Consul. */
 export async function readMirrorState(client: AgentClient): Promise<MirrorStateJson | undefined> {

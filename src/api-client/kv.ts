@@ -1,9 +1,9 @@
-import { unexpected, successful } from '../../api-client/response.js'
-import type { AgentClient, ApiQuery } from '../../api-client/types.js'
-import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
-import type { KvEntryJson } from '../../model/api/data.js'
-import { whyHidden } from '../api/hidden-results.js'
-import { pathSegment } from '../../lib/http/path-segment.js'
+import { unexpected, successful } from './response.js'
+import type { AgentClient, ApiQuery } from './types.js'
+import { parseExactly, readUint64 } from '../lib/data/big-numbers.js'
+import type { KvEntryJson } from '../model/api/data.js'
+import { whyHidden } from './hidden-results.js'
+import { pathSegment } from '../lib/http/path-segment.js'
 
 export interface KvPair {
   readonly key: string
