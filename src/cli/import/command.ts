@@ -1,12 +1,17 @@
 import { flagIsSet } from '../../lib/process/flags.js'
+import {
+  assertCanPrune,
+  importAll,
+  recordAndPrune,
+  type ImportReport,
+  type ImportOutcome,
+} from '../../migration/import/index.js'
 import { formatSkipped } from '../../migration/index.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { importAll, type ImportOutcome, type ImportReport } from './import.js'
-import { absentText, pruneJson, pruneProblems } from './prune/output.js'
-import { assertCanPrune, recordAndPrune } from './prune/prune.js'
+import { absentText, pruneJson, pruneProblems } from './prune-output.js'
 import { connectToSource } from './source.js'
 import type { Io } from '../output/io.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { importAll } from '../../../src/cli/import/import.js'
-import type { ClusterPair } from '../../../src/cli/import/types.js'
+import { importAll } from '../../../src/migration/import/import.js'
+import type { ClusterPair } from '../../../src/migration/import/types.js'
 
 interface Cluster {
   readonly hasAcls?: boolean

@@ -8,7 +8,7 @@ import {
   tokenSecrets,
   type CopiedObject,
   type PublicFilter,
-} from '../../migration/index.js'
+} from '../index.js'
 import { MusterError } from '../../lib/errors.js'
 import { keyNames } from './keys.js'
 import type { ClusterPair } from './types.js'

@@ -1,6 +1,6 @@
 import { successful } from '../../api-client/response.js'
 import type { AgentClient } from '../../api-client/types.js'
-import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../../migration/index.js'
+import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'

@@ -2,7 +2,7 @@
 
 import { successful } from '../../../api-client/response.js'
 import type { AgentClient } from '../../../api-client/types.js'
-import { isExportedCopy } from '../../../migration/index.js'
+import { isExportedCopy } from '../../index.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import { text } from '../../../lib/data/field-values.js'
 import { grouped } from '../../../lib/data/grouped.js'

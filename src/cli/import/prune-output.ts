@@ -1,9 +1,7 @@
-import { grouped } from '../../../lib/data/grouped.js'
-import { count } from '../../../lib/text/count.js'
-import { printable } from '../../../lib/text/printable.js'
-import { accessKinds } from '../acl.js'
-import type { PruneReport } from './prune.js'
-import type { AbsentObject } from './types.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { count } from '../../lib/text/count.js'
+import { printable } from '../../lib/text/printable.js'
+import { type PruneReport, type AbsentObject, accessKinds } from '../../migration/import/index.js'
 
 /** Applies only to retained data. What may be deleted, and every ACL object, is always listed. */
 const maxRetainedNames = 20

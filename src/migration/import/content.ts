@@ -1,4 +1,4 @@
-import type { SkippedRecordList } from '../../migration/index.js'
+import type { SkippedRecordList } from '../index.js'
 import { isObject, without, type Fields } from '../../lib/data/plain-data.js'
 
 const clusterSpecificFields: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])

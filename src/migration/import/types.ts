@@ -1,5 +1,5 @@
 import type { AgentClient } from '../../api-client/types.js'
-import type { CopiedObject, SkippedRecordList } from '../../migration/index.js'
+import type { CopiedObject, SkippedRecordList } from '../index.js'
 import type { ObjectName } from './prune/types.js'
 
 export interface ClusterPair {
