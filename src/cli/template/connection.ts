@@ -1,5 +1,6 @@
+import { hostPort } from '../../lib/net/host-port.js'
 import { listsInstances } from '../../model/consumers/templates.js'
-import type { TemplateApiResponse, TemplateApi } from '../../consumers/template/index.js'
+import type { TemplateApi } from '../../consumers/template/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
@@ -9,18 +10,16 @@ import { ApiClient } from '../api/client.js'
 import { watchRequest } from '../api/watch-request.js'
 import type { Io } from '../output/io.js'
 import { caCertBytesKey, sslSettings } from './ssl.js'
-
-export interface AgentConnection {
-  readonly client: ApiClient
-  /** The variables that point a command at the same agent. */
-  readonly env: Io['env']
-}
+import type { AgentConnection } from './types.js'
 
 /**
  * Resolves the connection as other commands do, from consul-template's flags.
  * @throws MusterError CLI_SETTINGS
  */
-export async function connectionOf(flags: ParsedFlags, io: Io): Promise<AgentConnection> {
+export async function connectionOf(
+  flags: ParsedFlags,
+  io: Io,
+): Promise<AgentConnection & { readonly client: ApiClient }> {
   const value = (name: string): string | undefined => flagValue(flags, `consul-${name}`)
   const ssl = sslSettings(flags)
   const hasToken = (value('token') ?? value('token-file')) !== undefined
@@ -47,7 +46,8 @@ export async function connectionOf(flags: ParsedFlags, io: Io): Promise<AgentCon
   const settings = await clientSettings({ values, positional: [] }, { ...io, env: all })
   const address = [all.MUSTER_HTTP_ADDR, all.CONSUL_HTTP_ADDR].find(isNonEmpty) ?? addressOf(settings)
   const tls = ssl.ca === undefined ? settings.tls : { ...settings.tls, ca: [inlineCa(ssl.ca)] }
-  return { client: new ApiClient({ ...settings, tls }, () => undefined), env: { ...env, CONSUL_HTTP_ADDR: address } }
+  const client = new ApiClient({ ...settings, tls }, () => undefined)
+  return { client, get: (...request) => get(client, ...request), env: { ...env, CONSUL_HTTP_ADDR: address } }
 }
 
 function inlineCa(text: string): string {
@@ -60,13 +60,13 @@ function inlineCa(text: string): string {
 
 function addressOf({ target }: ClientSettings): string {
   if (target.kind === 'unix') return `unix://${target.path}`
-  return `${target.tls ? 'https://' : ''}${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`
+  return `${target.tls ? 'https://' : ''}${hostPort(target.host, target.port)}`
 }
 
-export async function get(
+async function get(
   client: ApiClient,
   ...[target, token, signal]: Parameters<TemplateApi>
-): Promise<TemplateApiResponse & { readonly usesAcls: boolean }> {
+): ReturnType<AgentConnection['get']> {
   const tokenClient = token === '' ? client : client.withToken(token)
   const settled = listsInstances(target) ? `${target.includes('?') ? '&' : '?'}settled` : ''
   const { status, body, headers } = await watchRequest(tokenClient, target + settled, signal)

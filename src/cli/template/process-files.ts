@@ -4,25 +4,24 @@ import { isDeepStrictEqual } from 'node:util'
 import { commandClock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { createLogHub, LogFile, type LogHub, type Logger } from '../../lib/telemetry/index.js'
-import type { Io } from '../output/io.js'
-import type { LogSettings } from './values.js'
+import type { LogSettings } from './types.js'
 
 /** The log and the PID file of `muster template`, both of which a reload can change. */
 export class ProcessFiles {
-  readonly #io: Io
+  readonly #printError: (text: string) => void
   readonly #hub: LogHub
   #logFile: { readonly options: LogSettings['file']; readonly file: LogFile } | undefined
   #pidFile = ''
 
-  constructor(io: Io) {
+  constructor(printError: (text: string) => void) {
     const stream = new Writable({
       write: (chunk: Buffer, _, done) => {
-        io.err(chunk.toString())
+        printError(chunk.toString())
         this.#logFile?.file.write(chunk.toString())
         done()
       },
     })
-    this.#io = io
+    this.#printError = printError
     this.#hub = createLogHub({ level: 'warn', json: false, stream, colors: false, clock: commandClock })
   }
 
@@ -40,7 +39,7 @@ export class ProcessFiles {
     this.#logFile?.file.close()
     this.#logFile = undefined
     const report = (message: string): void => {
-      this.#io.err(`Warning: ${message}\n`)
+      this.#printError(`Warning: ${message}\n`)
     }
     try {
       if (file !== undefined) this.#logFile = { options: file, file: new LogFile(file, commandClock, report) }

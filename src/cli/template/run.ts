@@ -42,11 +42,25 @@ export const command: CliCommand = {
     if (settings.dry) io.exitOnClosedOutput?.()
     else io.detachOutput?.()
     const connection = await connectionOf(settings.flags, io)
-    const files = new ProcessFiles(io)
+    const files = new ProcessFiles(text => {
+      io.err(text)
+    })
     try {
       files.update(settings.log, settings.pidFile)
-      const reread = (previous: TemplateSettings): TemplateSettings => readSettings(cliFlags, io, previous)
-      return await new TemplateCommandRunner(settings, connection, { io, files, reread }).run()
+      const runner = new TemplateCommandRunner(settings, connection, {
+        env: io.env,
+        interrupted: () => io.interrupted,
+        print: (destination, output) => {
+          io.out(`> ${destination}\n`)
+          io.out(output)
+        },
+        files,
+        reread: async previous => {
+          const next = readSettings(cliFlags, io, previous)
+          return { settings: next, connection: await connectionOf(next.flags, io) }
+        },
+      })
+      return await runner.run()
     } finally {
       await files.close()
     }

@@ -7,21 +7,23 @@ import { nextTurn } from '../../lib/async/next-turn.js'
 import { errorMessage } from '../../lib/errors.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import { assertSupported, platform, type ControlRequest } from '../../lib/platform/index.js'
-import type { Io } from '../output/io.js'
 import { baselineFile, baselineFiles, failoverFiles } from './record-files.js'
 import { ConnectionPool } from './connection-pool.js'
-import { connectionOf, get, type AgentConnection } from './connection.js'
 import type { ProcessFiles } from './process-files.js'
-import type { TemplateSettings } from './settings.js'
 import { forwardedSignals, Supervisor } from './supervisor.js'
+import type { RunSettings, AgentConnection } from './types.js'
 
 const { stopSignals } = platform.processes
 
 interface RunnerDeps {
-  readonly io: Io
+  readonly env: NodeJS.ProcessEnv
+  /** Aborted on the first signal that stops the process. */
+  readonly interrupted: () => AbortSignal
+  /** Gets the output of a dry run. */
+  readonly print: (destination: string, output: Buffer) => void
   readonly files: ProcessFiles
   /** Reads the configuration again. Throws if it is invalid. */
-  readonly reread: (previous: TemplateSettings) => TemplateSettings
+  readonly reread: (previous: RunSettings) => Promise<{ settings: RunSettings; connection: AgentConnection }>
 }
 
 /** Whether the template has been rendered, or cannot be, and its command has been tried. */
@@ -39,7 +41,7 @@ export class TemplateCommandRunner {
   readonly #supervisor: Supervisor
   readonly #serviceManager: ServiceManager
   readonly #exit = deferred<number>()
-  #settings: TemplateSettings
+  #settings: RunSettings
   #connection: AgentConnection
   #usesAcls = false
   /** The templates that must finish before the child starts and readiness is reported; undefined once all have. */
@@ -49,8 +51,8 @@ export class TemplateCommandRunner {
   #hasReloadFailed = false
   #isStopping = false
 
-  constructor(settings: TemplateSettings, connection: AgentConnection, deps: RunnerDeps) {
-    const { io, files } = deps
+  constructor(settings: RunSettings, connection: AgentConnection, deps: RunnerDeps) {
+    const { files } = deps
     const { once, dry } = settings
     const { log } = files
     const definitions = [...settings.templates.values()].map(({ definition }) => definition)
@@ -63,14 +65,14 @@ export class TemplateCommandRunner {
     this.#deps = deps
     this.#once = once
     this.#env = Object.fromEntries(
-      Object.entries(io.env).map(([name, value]) => [platform.processes.variableName(name), value]),
+      Object.entries(deps.env).map(([name, value]) => [platform.processes.variableName(name), value]),
     )
     this.#settings = settings
     this.#connection = connection
     this.#serviceManager = new ServiceManager(this.#env, commandClock)
     this.#supervisor = new Supervisor(commandClock, log)
     this.#pool = new ConnectionPool(async (...request) => {
-      const response = await get(this.#connection.client, ...request)
+      const response = await this.#connection.get(...request)
       this.#usesAcls ||= response.usesAcls
       return response
     }, commandClock)
@@ -84,7 +86,7 @@ export class TemplateCommandRunner {
       once,
       watchesSources: !once,
       retry: settings.retry,
-      print: dry ? printer(io) : undefined,
+      print: dry ? deps.print : undefined,
       env: this.#env,
       connectionEnv: () => this.#connection.env,
       baselines: baselineFiles(() => this.#usesAcls, log),
@@ -110,7 +112,7 @@ export class TemplateCommandRunner {
     })
     this.#apply()
     // Wait one event loop turn, so that the listener that knows the actual signal runs first.
-    void untilAborted(this.#deps.io.interrupted)
+    void untilAborted(this.#deps.interrupted())
       .then(nextTurn)
       .then(() => {
         this.#onSignal('SIGINT')
@@ -184,10 +186,9 @@ export class TemplateCommandRunner {
   }
 
   async #reload(): Promise<void> {
-    const { io, files, reread } = this.#deps
+    const { files, reread } = this.#deps
     try {
-      const settings = reread(this.#settings)
-      const connection = await connectionOf(settings.flags, io)
+      const { settings, connection } = await reread(this.#settings)
       if (this.#isStopping) return
       files.update(settings.log, settings.pidFile)
       this.#settings = settings
@@ -227,10 +228,3 @@ export class TemplateCommandRunner {
     this.#serviceManager.started()
   }
 }
-
-const printer =
-  (io: Io) =>
-  (destination: string, output: Buffer): void => {
-    io.out(`> ${destination}\n`)
-    io.out(output)
-  }

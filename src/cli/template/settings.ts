@@ -8,7 +8,6 @@ import {
   type Diagnostic,
   type TemplateFiles,
 } from '../../config/index.js'
-import type { RetryPolicy } from '../../consumers/template/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, parseFlags, type ParsedFlags } from '../../lib/process/flags.js'
@@ -16,22 +15,12 @@ import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import type { Io } from '../output/io.js'
 import { ineffectiveFlags, ineffectiveKeys, templateFlags } from './flags.js'
-import { execSettings, logSettings, retryPolicy, signalsOf, type ExecSettings, type LogSettings } from './values.js'
+import type { RunSettings } from './types.js'
+import { execSettings, logSettings, retryPolicy, signalsOf } from './values.js'
 
-export interface TemplateSettings {
+export interface TemplateSettings extends RunSettings {
   /** The command line, on top of what the files set. */
   readonly flags: ParsedFlags
-  readonly files: readonly string[]
-  /** In the declared order. */
-  readonly templates: ReadonlyMap<string, DeclaredTemplate>
-  readonly once: boolean
-  readonly dry: boolean
-  readonly exec: ExecSettings | undefined
-  readonly signals: ReturnType<typeof signalsOf>
-  readonly retry: RetryPolicy
-  readonly log: LogSettings
-  /** '' for none. */
-  readonly pidFile: string
 }
 
 /**
@@ -39,7 +28,7 @@ export interface TemplateSettings {
  * @param previous the settings in use, whose files must not be skipped when they break
  * @throws MusterError USAGE or CLI_SETTINGS
  */
-export function readSettings(cliFlags: ParsedFlags, io: Io, previous?: TemplateSettings): TemplateSettings {
+export function readSettings(cliFlags: ParsedFlags, io: Io, previous?: RunSettings): TemplateSettings {
   const files = readTemplateFiles(cliFlags.values.get('config') ?? [], {
     required: previous?.files ?? [],
     inline: io.env.CT_LOCAL_CONFIG ?? '',

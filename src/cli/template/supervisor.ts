@@ -6,8 +6,7 @@ import { pause } from '../../lib/async/pause.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform, supports } from '../../lib/platform/index.js'
 import { failureOf, startChild, type Child, type ChildExit } from '../../lib/process/child.js'
-import type { Io } from '../output/io.js'
-import type { ExecSettings } from './values.js'
+import type { ExecSettings } from './types.js'
 import { withoutIgnoredHangup } from '../../lib/process/hangup.js'
 
 /** Passed on to the child, unless they reload or stop `muster template`. */
@@ -18,7 +17,7 @@ export const forwardedSignals = withoutIgnoredHangup([
 
 export interface ChildSpec {
   readonly exec: ExecSettings
-  readonly env: Io['env']
+  readonly env: NodeJS.ProcessEnv
 }
 
 /** Runs the child of `-exec`, and reloads or restarts it when its files change. */

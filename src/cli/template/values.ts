@@ -1,18 +1,14 @@
 import os from 'node:os'
 import { sep } from 'node:path'
-import type { EnvRules } from '../../config/index.js'
 import { defaultRetry, type RetryPolicy } from '../../consumers/template/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import type { LogFileOptions, LogLevel } from '../../lib/telemetry/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { maxTimerMs, timerDelay } from '../../lib/async/clock.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
+import type { Signal, RunSettings, LogSettings, ExecSettings } from './types.js'
 
 /* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
-
-/** `none` is consul-template's SIGNULL, or an empty name. */
-export type Signal = NodeJS.Signals | 'none'
 
 const isSignal = (name: string): name is NodeJS.Signals => Object.hasOwn(os.constants.signals, name)
 
@@ -31,8 +27,7 @@ function durationOf(flags: ParsedFlags, name: string, defaultValue: number): num
   throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
 }
 
-/** The signals that reload and stop `muster template` itself. */
-export function signalsOf(flags: ParsedFlags, hasChild: boolean): { readonly reload: Signal; readonly kill: Signal } {
+export function signalsOf(flags: ParsedFlags, hasChild: boolean): RunSettings['signals'] {
   const catchable = (name: string, defaultValue: Signal): Signal => {
     // An empty name frees the signal for a child.
     const signal = flagValue(flags, name) === '' && !hasChild ? defaultValue : (signalOf(flags, name) ?? defaultValue)
@@ -56,11 +51,6 @@ export function retryPolicy(flags: ParsedFlags): RetryPolicy {
   }
 }
 
-export interface LogSettings {
-  readonly level: LogLevel
-  readonly file: LogFileOptions | undefined
-}
-
 export function logSettings(flags: ParsedFlags): LogSettings {
   const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const
   const text = flagValue(flags, 'log-level') ?? 'warn'
@@ -75,18 +65,6 @@ export function logSettings(flags: ParsedFlags): LogSettings {
     rotateMaxFiles: Number(flagValue(flags, 'log-rotate-max-files') ?? 0),
   }
   return { level, file: path === '' ? undefined : file }
-}
-
-/** The child process of `-exec`. Times are in milliseconds. */
-export interface ExecSettings {
-  /** A program and its arguments, or one command line. */
-  readonly command: readonly string[]
-  readonly env: EnvRules
-  /** Undefined restarts the child. */
-  readonly reloadSignal: Signal | undefined
-  readonly killSignal: Signal | undefined
-  readonly killTimeout: number
-  readonly splay: number
 }
 
 export function execSettings(flags: ParsedFlags): ExecSettings | undefined {
