@@ -1,3 +1,4 @@
+import type { AgentConnection } from '../../consumers/standalone/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { listsInstances } from '../../model/consumers/templates.js'
 import type { TemplateApi } from '../../consumers/template/index.js'
@@ -10,7 +11,6 @@ import { ApiClient } from '../api/client.js'
 import { watchRequest } from '../api/watch-request.js'
 import type { Io } from '../output/io.js'
 import { caCertBytesKey, sslSettings } from './ssl.js'
-import type { AgentConnection } from './types.js'
 
 /**
  * Resolves the connection as other commands do, from consul-template's flags.

@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import { diagnosticLine } from '../../config/index.js'
+import { ProcessFiles, TemplateCommandRunner } from '../../consumers/standalone/index.js'
 import { templateDiagnostics } from '../../consumers/template/index.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { version } from '../../version.js'
@@ -7,8 +8,6 @@ import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { connectionOf } from './connection.js'
 import { templateFlags } from './flags.js'
-import { ProcessFiles } from './process-files.js'
-import { TemplateCommandRunner } from './runner.js'
 import { readSettings, type TemplateSettings } from './settings.js'
 
 export const command: CliCommand = {

@@ -8,6 +8,7 @@ import {
   type Diagnostic,
   type TemplateFiles,
 } from '../../config/index.js'
+import type { RunSettings } from '../../consumers/standalone/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, parseFlags, type ParsedFlags } from '../../lib/process/flags.js'
@@ -15,7 +16,6 @@ import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import type { Io } from '../output/io.js'
 import { ineffectiveFlags, ineffectiveKeys, templateFlags } from './flags.js'
-import type { RunSettings } from './types.js'
 import { execSettings, logSettings, retryPolicy, signalsOf } from './values.js'
 
 export interface TemplateSettings extends RunSettings {

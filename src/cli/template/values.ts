@@ -1,12 +1,12 @@
 import os from 'node:os'
 import { sep } from 'node:path'
+import type { Signal, RunSettings, LogSettings, ExecSettings } from '../../consumers/standalone/index.js'
 import { defaultRetry, type RetryPolicy } from '../../consumers/template/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { maxTimerMs, timerDelay } from '../../lib/async/clock.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
-import type { Signal, RunSettings, LogSettings, ExecSettings } from './types.js'
 
 /* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
 

@@ -1,5 +1,5 @@
 import type { TemplateStatus } from '../../model/consumers/templates.js'
-import { commandEnv, Templates } from '../../consumers/template/index.js'
+import { commandEnv, Templates } from '../template/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { untilAborted } from '../../lib/async/light-signal.js'

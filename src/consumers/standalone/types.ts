@@ -1,5 +1,5 @@
 import type { EnvRules, DeclaredTemplate } from '../../config/index.js'
-import type { RetryPolicy, TemplateApi, TemplateApiResponse } from '../../consumers/template/index.js'
+import type { RetryPolicy, TemplateApi, TemplateApiResponse } from '../template/index.js'
 import type { LogLevel, LogFileOptions } from '../../lib/telemetry/index.js'
 
 /** `none` is consul-template's SIGNULL, or an empty name. */

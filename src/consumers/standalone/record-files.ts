@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import type { RecordStore } from '../../consumers/template/index.js'
+import type { RecordStore } from '../template/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'

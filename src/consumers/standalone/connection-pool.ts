@@ -1,6 +1,6 @@
 import PQueue from 'p-queue'
-import type { TemplateApiResponse, TemplateApi } from '../../consumers/template/index.js'
-import { liveQuery } from '../../consumers/watch/index.js'
+import type { TemplateApiResponse, TemplateApi } from '../template/index.js'
+import { liveQuery } from '../watch/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { objectsOf } from '../../lib/data/plain-data.js'
