@@ -65,14 +65,22 @@ export class Bucket<Value> {
   }
 }
 
+/** Returns the names under which an index lists a value. */
+export type NamesOf<Value> = (value: Value) => readonly string[]
+
 /**
  * A secondary index of rows by name. Most names have one row, which is stored directly; a bucket is created for the
  * second. Names without rows are removed.
  */
 export class Index<Value> {
   readonly #entries = new Map<string, TableRow<Value> | Bucket<Value>>()
+  readonly #namesOf: NamesOf<Value>
 
-  put(name: string, row: TableRow<Value>): void {
+  constructor(namesOf: NamesOf<Value>) {
+    this.#namesOf = namesOf
+  }
+
+  #put(name: string, row: TableRow<Value>): void {
     const entry = this.#entries.get(name)
     if (entry instanceof Bucket) entry.set(row)
     else if (entry === undefined || entry.key === row.key) this.#entries.set(name, row)
@@ -84,7 +92,7 @@ export class Index<Value> {
     }
   }
 
-  remove(name: string, key: string): void {
+  #remove(name: string, key: string): void {
     const entry = this.#entries.get(name)
     if (entry instanceof Bucket) {
       entry.delete(key)
@@ -92,15 +100,12 @@ export class Index<Value> {
     } else if (entry?.key === key) this.#entries.delete(name)
   }
 
-  /**
-   * Applies a row change. A row that keeps its name is overwritten, since deletions make a Map rebuild its table.
-   * @param nameOf returns the index key of a value, or undefined if it is not indexed
-   */
-  replace({ before, after }: Replaced<Value>, nameOf: (value: Value) => string | undefined): void {
-    const from = before && nameOf(before.value)
-    const to = after && nameOf(after.value)
-    if (before !== undefined && from !== undefined && from !== to) this.remove(from, before.key)
-    if (after !== undefined && to !== undefined) this.put(to, after)
+  /** Applies a row change. A row that retains its name is overwritten, since deletions make a Map rebuild its table. */
+  replace({ before, after }: Replaced<Value>): void {
+    const names: readonly string[] = after === undefined ? empty : this.#namesOf(after.value)
+    if (before !== undefined)
+      for (const name of this.#namesOf(before.value)) if (name !== names[0]) this.#remove(name, before.key)
+    if (after !== undefined) for (const name of names) this.#put(name, after)
   }
 
   has(name: string): boolean {

@@ -10,12 +10,12 @@ import type { Topics, TouchedTopics } from './topics.js'
 export type UnreadableHandler = (key: string, error: MusterError) => void
 
 /** One copy of the tables. A load fills a new set while readers still use the current one. */
-export class TableSet<Included extends RegistrationTables & Record<string, Table<unknown>> = Tables> {
+export class TableSet<Included extends RegistrationTables & Record<string, Table> = Tables> {
   readonly tables: Included
   readonly health: ServiceHealth
   /** The store keys whose value cannot be decoded, with the revision of that value. */
   readonly unreadableKeys = new Map<string, Revision>()
-  readonly #byPrefix: ReadonlyMap<string, Table<unknown>>
+  readonly #byPrefix: ReadonlyMap<string, Table>
   readonly #onUnreadable: UnreadableHandler
 
   constructor(topics: Topics, tables: Included, onUnreadable: UnreadableHandler) {

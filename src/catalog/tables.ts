@@ -11,7 +11,11 @@ import {
   aclPolicyKey,
   aclRoleKey,
   aliveKey,
+  autopilotKey,
   awaitedNodeKey,
+  clusterKeyKey,
+  coordinateKey,
+  importsKey,
   declaredKey,
   enrollmentKey,
   incompleteRestoreKey,
@@ -23,17 +27,16 @@ import {
   revivedTokenKey,
   leaderKey,
 } from './keys.js'
+import { decodeAutopilot } from './members/member-codec.js'
 import { decodeAwaitedNode } from './members/awaited-node.js'
 import { decodeIncompleteRestore } from './restore/incomplete-restore.js'
-import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
-import { ClusterIdTable } from './tables/cluster-id.js'
-import { ClusterKeyTable } from './tables/cluster-key.js'
-import { CoordinateTable } from './tables/coordinates.js'
+import { ClusterIdTable, decodeText } from './tables/cluster-id.js'
+import { decodeCoordinate } from './tables/coordinates.js'
 import { DigestTable } from './tables/digests.js'
 import { EventTable } from './tables/events.js'
 import { HistoryTable } from './tables/history.js'
-import { ImportTable } from './tables/imports.js'
+import { decodeImportRecord } from './tables/imports.js'
 import { KvTable } from './tables/kv.js'
 import { LeaseMarkTable } from './tables/lease-marks.js'
 import { LockTable } from './tables/locks.js'
@@ -46,7 +49,9 @@ import { OriginTable } from './tables/origins.js'
 import { QueryTable } from './tables/queries.js'
 import { ServiceTable } from './tables/services.js'
 import { SessionTable } from './tables/sessions.js'
-import type { Table } from './tables/table.js'
+import { IdTable } from './tables/id-table.js'
+import { SingleRow } from './tables/single-row.js'
+import type { ReadsOf, Table } from './tables/table.js'
 import { TokenTable } from './tables/tokens.js'
 import { WanServerTable } from './tables/wan-servers.js'
 import type { Topics } from './topics.js'
@@ -70,40 +75,35 @@ const aclTables = (topics: Topics) => ({
     nameOf: ({ name }) => name,
   }),
   /** An auth method's name is its ID. */
-  authMethods: new NamedRows(topics, {
+  authMethods: new IdTable(topics, {
     prefix: 'acl-method',
     topic: 'acl-auth-methods',
     keyOf: aclMethodKey,
     decode: decodeAuthMethod,
     idOf: ({ name }) => name,
-    nameOf: ({ name }) => name,
   }),
-  /** Binding rules have no names, so the ID is used. */
-  bindingRules: new NamedRows(topics, {
+  bindingRules: new IdTable(topics, {
     prefix: 'acl-binding-rule',
     topic: 'acl-binding-rules',
     keyOf: aclBindingRuleKey,
     decode: decodeBindingRule,
     idOf: ({ id }) => id,
-    nameOf: ({ id }) => id,
   }),
   /** ACL objects declared in config files, by `declaredKey`. */
-  aclOrigins: new NamedRows(topics, {
+  aclOrigins: new IdTable(topics, {
     prefix: 'acl-origin',
     topic: 'acl-origins',
     keyOf: aclOriginKey,
     decode: decodeAclOrigin,
     idOf: declaredKey,
-    nameOf: declaredKey,
   }),
   /** ACL replication status, by source datacenter. */
-  aclReplication: new NamedRows(topics, {
+  aclReplication: new IdTable(topics, {
     prefix: 'acl-copy',
     topic: 'acl-copies',
     keyOf: aclReplicationKey,
     decode: decodeReplicationState,
     idOf: ({ source }) => source,
-    nameOf: ({ source }) => source,
   }),
 })
 
@@ -132,30 +132,27 @@ const restoreTables = (topics: Topics) => ({
   /** Its holder is a node name. */
   restoreLock: new LeaseMarkTable(topics, 'restore-lock', () => restoreLockKey),
   /** Has at most one row. */
-  incompleteRestores: new NamedRows(topics, {
+  incompleteRestores: new IdTable(topics, {
     prefix: 'restore',
     topic: 'restores',
     keyOf: () => incompleteRestoreKey,
     decode: decodeIncompleteRestore,
     idOf: ({ server }) => server,
-    nameOf: ({ server }) => server,
   }),
   /** By node ID. */
-  initialTokens: new NamedRows(topics, {
+  initialTokens: new IdTable(topics, {
     prefix: 'acl-initial',
     topic: 'acl-initial-tokens',
     keyOf: initialTokenKey,
     decode: decodeInitialToken,
     idOf: ({ server }) => server,
-    nameOf: ({ server }) => server,
   }),
-  revivedTokens: new NamedRows(topics, {
+  revivedTokens: new IdTable(topics, {
     prefix: 'acl-revived',
     topic: 'acl-revived-tokens',
     keyOf: revivedTokenKey,
     decode: decodeRevivedToken,
     idOf: ({ id }) => id,
-    nameOf: ({ id }) => id,
   }),
 })
 
@@ -163,7 +160,14 @@ const restoreTables = (topics: Topics) => ({
 export function registrationTables(topics: Topics) {
   const services: ServiceTable = new ServiceTable(topics, node => nodes.named(node) !== undefined)
   const nodes = new NodeTable(topics, services)
-  return { nodes, services, checks: new CheckTable(topics, services), coordinates: new CoordinateTable(topics) }
+  const coordinates = new IdTable(topics, {
+    prefix: 'coordinate',
+    topic: 'coordinates',
+    keyOf: coordinateKey,
+    decode: decodeCoordinate,
+    idOf: ({ node }) => node,
+  })
+  return { nodes, services, checks: new CheckTable(topics, services), coordinates }
 }
 
 export type RegistrationTables = ReturnType<typeof registrationTables>
@@ -193,45 +197,44 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     /** By node ID. A marker exists until a failed or left member is due to be reaped. */
     reapMarks: new MarkTable('reap', reapKey),
     /** By node ID. */
-    awaitedNodes: new NamedRows(topics, {
+    awaitedNodes: new IdTable(topics, {
       prefix: 'awaited-node',
       topic: 'awaited-nodes',
       keyOf: awaitedNodeKey,
       decode: decodeAwaitedNode,
       idOf: ({ id }) => id,
-      nameOf: ({ id }) => id,
     }),
     /** The leader's lease, when the leader is elected through the store. */
     leaderLease: new LeaseMarkTable(topics, 'steward', () => leaderKey),
-    autopilot: new AutopilotTable(topics),
+    autopilot: new SingleRow(topics, autopilotKey, decodeAutopilot),
     wanServers: new WanServerTable(topics),
-    clusterId: new ClusterIdTable(),
-    clusterKey: new ClusterKeyTable(),
+    clusterId: new ClusterIdTable(topics),
+    /** The secret with which the servers authenticate each other. Never log or expose it. Snapshots exclude it. */
+    clusterKey: new SingleRow(topics, clusterKeyKey, decodeText),
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
     origins: new OriginTable(topics, registrations.services),
     digests: new DigestTable(topics),
-    imports: new ImportTable(),
-    history: new HistoryTable(),
+    /** What imports have copied. The imported objects themselves are not marked. */
+    imports: new SingleRow(topics, importsKey, decodeImportRecord),
+    history: new HistoryTable(topics),
     tokens: new TokenTable(topics),
     ...aclTables(topics),
     ...enrollmentTables(topics),
     ...restoreTables(topics),
     /** The marker exists once the ACL system is bootstrapped. */
     aclBootstrap: new MarkTable('acl-bootstrap', () => aclBootstrapKey),
-  } satisfies Record<string, Table<unknown>>
+  } satisfies Record<string, Table>
 }
 
 export type Tables = ReturnType<typeof createTables>
 
-type ReadsOf<Some> = Some extends Table<infer Reads> ? Reads : never
-
 export type TableReads = { readonly [Name in keyof Tables]: ReadsOf<Tables[Name]> }
 
-/** Exposes each table's `reads` as a property of `target`. */
+/** Exposes each table as a property of `target`. */
 export function exposeReads(target: object, tables: Tables): void {
-  for (const [name, { reads }] of Object.entries(tables))
-    Object.defineProperty(target, name, { value: reads, enumerable: true, configurable: true })
+  for (const [name, table] of Object.entries(tables))
+    Object.defineProperty(target, name, { value: table, enumerable: true, configurable: true })
 }
 
 /** Base class with the properties of {@link exposeReads}. A load replaces them, so do not store one across turns. */

@@ -55,10 +55,10 @@ export class ViewedCatalog implements RegistrationReads {
     this.#topics = new Topics(clock, tombstones)
     const tables = registrationTables(this.#topics)
     this.#tables = new TableSet(this.#topics, tables, () => undefined)
-    this.nodes = tables.nodes.reads
-    this.services = tables.services.reads
-    this.checks = tables.checks.reads
-    this.coordinates = tables.coordinates.reads
+    this.nodes = tables.nodes
+    this.services = tables.services
+    this.checks = tables.checks
+    this.coordinates = tables.coordinates
     this.health = this.#tables.health
   }
 

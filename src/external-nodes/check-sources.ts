@@ -33,7 +33,7 @@ export interface CheckSource {
 
 const topicsOf = ({ origins, nodes, services, checks }: CatalogReads, isActive: boolean): readonly Topic[] => [
   origins.topics.all(),
-  ...(isActive ? [nodes.topics.all(), services.topics.instances(), checks.topics.inState('any')] : []),
+  ...(isActive ? [nodes.topics.all(), services.topics.all(), checks.topics.inState('any')] : []),
 ]
 
 export const declaredNodes = (catalog: CatalogReads): readonly string[] =>

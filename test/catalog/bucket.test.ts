@@ -16,12 +16,12 @@ t.test('a secondary index of a catalog table returns its rows sorted after every
     queried: fc.constantFrom('web', 'db'),
   })
   const property = fc.property(fc.array(change, { maxLength: 60, size: 'max' }), changes => {
-    const index = new Index<Value>()
+    const index = new Index<Value>(value => (value.name === undefined ? [] : [value.name]))
     const rows = new Map<string, TableRow<Value> | undefined>()
     return changes.every(({ key, rank, name, queried }) => {
       const order = `${rank ?? ''}${key}`
       const after = rank === null ? undefined : { key, order, value: { name, order } }
-      index.replace({ before: rows.get(key), after }, value => value.name)
+      index.replace({ before: rows.get(key), after })
       rows.set(key, after)
       const expected = [...rows.values()].flatMap(row => (row?.value.name === queried ? row.order : [])).sort()
       const found = index.values(queried).map(value => value.order)

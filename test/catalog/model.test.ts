@@ -107,7 +107,7 @@ function topics(catalog: CatalogReads, engine: TestEngine): { topic: Topic; resu
     ...(engine.usesInjectedClock ? [{ topic: catalog.topics.all(), resultOf: (model: Model) => model.revision }] : []),
     { topic: catalog.nodes.topics.all(), resultOf: model => model.nodes() },
     { topic: catalog.services.topics.names(), resultOf: model => model.names() },
-    { topic: catalog.services.topics.instances(), resultOf: model => model.services() },
+    { topic: catalog.services.topics.all(), resultOf: model => model.services() },
     { topic: catalog.services.topics.instancesAndNodes(), resultOf: model => [model.services(), model.nodes()] },
     { topic: catalog.checks.topics.inState('any'), resultOf: model => model.checks() },
     ...states.map(state => ({

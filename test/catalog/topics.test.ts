@@ -15,7 +15,7 @@ const named = (catalog: Catalog): Record<string, Topic> => ({
   all: catalog.topics.all(),
   nodes: catalog.nodes.topics.all(),
   services: catalog.services.topics.names(),
-  instances: catalog.services.topics.instances(),
+  instances: catalog.services.topics.all(),
   instancesAndNodes: catalog.services.topics.instancesAndNodes(),
   web: catalog.health.topics.instances('web'),
   db: catalog.health.topics.instances('db'),

@@ -30,7 +30,7 @@ export function registerClusterMetrics(metrics: Metrics, membership: Membership,
   metrics.gauges('catalog.checks', 'Checks in this datacenter by status, as seen by this server', {
     label: 'status',
     read: () =>
-      Object.fromEntries(['passing', 'warning', 'critical'].map(status => [status, catalog.checks.count(status)])),
+      Object.fromEntries(['passing', 'warning', 'critical'].map(status => [status, catalog.checks.countOf(status)])),
   })
   metrics.gauge('state.nodes', 'Nodes in this datacenter', () => [...catalog.nodes.all()].length)
   metrics.gauge(

@@ -1,8 +1,8 @@
 import type { DeclaredSection } from '../../model/catalog/declared.js'
-import type { Revision, StoreChange } from '../../store/index.js'
+import type { Revision } from '../../store/index.js'
 import { historyKey } from '../keys.js'
-import { RowStore } from './row-store.js'
-import type { Table } from './table.js'
+import type { Topics } from '../topics.js'
+import { RowTable } from './row-table.js'
 
 /** Size of the Bloom filter of one section. With 10,000 items, it mistakes one in a hundred others for them. */
 export const historyBytes = 16 * 1024
@@ -18,31 +18,22 @@ interface HistoryRecord {
   readonly modified: Revision
 }
 
-export interface HistoryReads {
-  get(section: DeclaredSection): HistoryRecord | undefined
-  /** True for every hash that was added, and for a share of the others that grows with their number. */
-  has(section: DeclaredSection, hash: bigint): boolean
-}
-
 /** Hashes of what the config files have declared in the past. It has a fixed size and forgets nothing. */
-export class HistoryTable implements Table<HistoryReads>, HistoryReads {
-  readonly prefix = 'declared-history'
-  readonly reads: HistoryReads = this
-  readonly #rows = new RowStore<HistoryRecord>(
-    ({ value, modified }) => ({ filter: Uint8Array.from(value), modified }),
-    () => '',
-  )
-
-  get(section: DeclaredSection): HistoryRecord | undefined {
-    return this.#rows.get(historyKey(section))
+export class HistoryTable extends RowTable<HistoryRecord> {
+  constructor(registry: Topics) {
+    super(registry, {
+      prefix: 'declared-history',
+      decode: ({ value, modified }) => ({ filter: Uint8Array.from(value), modified }),
+    })
   }
 
+  get(section: DeclaredSection): HistoryRecord | undefined {
+    return this.withKey(historyKey(section))
+  }
+
+  /** True for every hash that was added, and for a share of the others that grows with their number. */
   has(section: DeclaredSection, hash: bigint): boolean {
     const filter = this.get(section)?.filter
     return historyBits(hash).every(({ byte, mask }) => ((filter?.[byte] ?? 0) & mask) !== 0)
-  }
-
-  apply(change: StoreChange): void {
-    this.#rows.apply(change, () => undefined)
   }
 }

@@ -19,40 +19,17 @@ interface StoredEntry {
 
 const tombstoneLimit = 10_000
 
-export interface KvReads {
-  get(key: string): KvEntry | undefined
-  /** Yields the entries under `prefix` in byte order. Consume them before the next write. */
-  below(prefix: string): Iterable<KvEntry>
-  /** Collects the entries under `prefix` in byte order, as they are when the work starts. Finish or close it. */
-  captureBelow(prefix: string): Work<readonly CapturedEntry[]>
-  /** Like {@link below}, but yields only keys, which is cheaper. */
-  keysBelow(prefix: string): Iterable<string>
-  /** Counts the keys under `prefix` without visiting them. */
-  countBelow(prefix: string): number
-  /** Returns the keys that a session has locked, sorted. */
-  heldBy(session: string): readonly string[]
-  /** Whether the key exists and is mirrored from Consul. */
-  isMirrored(key: string): boolean
-  /** Called with the name of each key that changes, while the change is being applied. */
-  readonly listeners: Set<(key: string) => void>
-  readonly topics: {
-    /** Covers one key. While the entry exists, the index is its ModifyIndex. */
-    one(key: string): Topic
-    /** Covers all keys under `prefix`, including deletions. */
-    below(prefix: string): Topic
-  }
-}
-
 /**
  * The KV store. Readers can wait on any prefix, so topics are created on demand and held weakly. A new topic gets the
  * index that it would have had if it had existed all along.
  */
-export class KvTable implements Table<KvReads>, KvReads {
+export class KvTable implements Table {
   readonly prefix = 'kv'
-  readonly reads: KvReads = this
-  readonly topics: KvReads['topics'] = {
-    one: key => this.#keyTopics.find(key) ?? this.#keyTopics.get(key, this.#indexOf(key)),
-    below: prefix => {
+  readonly topics = {
+    /** Covers one key. While the entry exists, the index is its ModifyIndex. */
+    one: (key: string): Topic => this.#keyTopics.find(key) ?? this.#keyTopics.get(key, this.#indexOf(key)),
+    /** Covers all keys under `prefix`, including deletions. */
+    below: (prefix: string): Topic => {
       const found = this.#prefixTopics.find(prefix)
       if (found !== undefined) return found
       // From now on changes below the prefix must update the new topic.
@@ -60,6 +37,7 @@ export class KvTable implements Table<KvReads>, KvReads {
       return this.#prefixTopics.get(prefix, this.#indexBelow(prefix))
     },
   }
+  /** Called with the name of each key that changes, while the change is being applied. */
   listeners = new Set<(key: string) => void>()
   /** Topics `kv:<key>`. */
   readonly #keyTopics: TopicFamily
@@ -87,6 +65,7 @@ export class KvTable implements Table<KvReads>, KvReads {
     return this.#capture(key)?.decode()
   }
 
+  /** Collects the entries under `prefix` in byte order, as they are when the work starts. Finish or close it. */
   *captureBelow(prefix: string): Work<readonly CapturedEntry[]> {
     const keys = [...this.keysBelow(prefix)]
     const overwritten = new Map<string, CapturedEntry | undefined>()
@@ -106,6 +85,7 @@ export class KvTable implements Table<KvReads>, KvReads {
     return entries
   }
 
+  /** Yields the entries under `prefix` in byte order. Consume them before the next write. */
   *below(prefix: string): Iterable<KvEntry> {
     for (const key of this.keysBelow(prefix)) {
       const entry = this.get(key)
@@ -113,18 +93,22 @@ export class KvTable implements Table<KvReads>, KvReads {
     }
   }
 
+  /** Like {@link below}, but yields only keys, which is cheaper. */
   keysBelow(prefix: string): Iterable<string> {
     return this.#order.below(prefix)
   }
 
+  /** Counts the keys under `prefix` without visiting them. */
   countBelow(prefix: string): number {
     return this.#order.countBelow(prefix)
   }
 
+  /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[] {
     return this.#locks.heldBy(session)
   }
 
+  /** Whether the key exists and is mirrored from Consul. */
   isMirrored(key: string): boolean {
     const stored = this.#rows.get(key)
     return stored !== undefined && isMirrored(stored.bytes)

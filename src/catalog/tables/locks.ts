@@ -4,28 +4,22 @@ import type { KvLock } from '../kv/types.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { changedKey, type Table } from './table.js'
 
-export interface LockReads {
-  /** Returns undefined if the entry was never locked. */
-  get(key: string): KvLock | undefined
-  /** Returns the keys that a session has locked, sorted. */
-  heldBy(session: string): readonly string[]
-}
-
 /**
  * KV locks, stored separately from values so that plain writes need no conditions and do not wait for each other. A key
  * that was never locked has no row. Every lock change also writes its KV key, so locks need no topics.
  */
-export class LockTable implements Table<LockReads>, LockReads {
+export class LockTable implements Table {
   readonly prefix = 'lock'
-  readonly reads: LockReads = this
   /** Called with the name of a key before its lock changes. The KV table also calls them before the value does. */
   readonly beforeChange = new Set<(key: string) => void>()
   readonly #locks = new Map<string, KvLock>()
   readonly #bySession = new Map<string, Set<string>>()
 
+  /** Returns undefined if the entry was never locked. */
   get(key: string): KvLock | undefined {
     return this.#locks.get(key)
   }
+  /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[] {
     return [...(this.#bySession.get(session) ?? [])].sort(compareText)
   }

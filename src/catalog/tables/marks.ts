@@ -1,17 +1,9 @@
 import type { StoreChange, Revision } from '../../store/index.js'
 import { changedKey, type Table } from './table.js'
 
-/** Markers of one kind, by name. */
-export interface MarkReads {
-  has(name: string): boolean
-  /** Returns the revision at which a marker was last written, or undefined if it does not exist. */
-  get(name: string): Revision | undefined
-}
-
-/** Keys without values, where only presence or the last write revision matters. */
-export class MarkTable implements Table<MarkReads>, MarkReads {
+/** Markers of one kind, by name. They are keys without values, where only presence or the last write revision matters. */
+export class MarkTable implements Table {
   readonly prefix: string
-  readonly reads: MarkReads = this
   readonly #marks = new Map<string, Revision>()
   readonly #keyOf: (name: string) => string
 
@@ -24,6 +16,7 @@ export class MarkTable implements Table<MarkReads>, MarkReads {
   has(name: string): boolean {
     return this.#marks.has(this.#keyOf(name))
   }
+  /** Returns the revision at which a marker was last written, or undefined if it does not exist. */
   get(name: string): Revision | undefined {
     return this.#marks.get(this.#keyOf(name))
   }

@@ -1,10 +1,9 @@
 import { isOwnLockKey } from '../../model/lock-keys.js'
-import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
+import type { StoreEntry, Revision } from '../../store/index.js'
 import { list, parse, text } from '../fields.js'
 import { mirrorKey } from '../keys.js'
-import type { Topic, Topics, TouchedTopics } from '../topics.js'
-import { RowStore } from './row-store.js'
-import type { Table } from './table.js'
+import type { Topics } from '../topics.js'
+import { SingleRow } from './single-row.js'
 
 /** What is mirrored. */
 export interface MirrorData {
@@ -20,32 +19,13 @@ export interface MirrorRecord extends MirrorData {
   readonly modified: Revision
 }
 
-export interface MirrorReads {
-  /** Returns undefined if mirroring is off. */
-  get(): MirrorRecord | undefined
-  /** Whether a key, or with `below` any key under it, is mirrored and therefore read-only here. */
-  covers(key: string, below?: boolean): boolean
-  readonly topics: {
-    all(): Topic
-  }
-}
-
-/** Holds at most one mirror source. */
-export class MirrorTable implements Table<MirrorReads>, MirrorReads {
-  readonly prefix = 'mirror'
-  readonly reads: MirrorReads = this
-  readonly topics: MirrorReads['topics'] = { all: () => this.#registry.table('mirror') }
-  readonly #registry: Topics
-  readonly #rows = new RowStore<MirrorRecord>(decodeMirror, () => '')
-
+/** Holds the mirror source. It has no row if mirroring is off. */
+export class MirrorTable extends SingleRow<MirrorRecord> {
   constructor(registry: Topics) {
-    this.#registry = registry
+    super(registry, mirrorKey, decodeMirror)
   }
 
-  get(): MirrorRecord | undefined {
-    return this.#rows.get(mirrorKey)
-  }
-
+  /** Whether a key, or with `below` any key under it, is mirrored and therefore read-only here. */
   covers(key: string, below = false): boolean {
     const record = this.get()
     if (record === undefined || (!below && isOwnLockKey(key))) return false
@@ -53,12 +33,6 @@ export class MirrorTable implements Table<MirrorReads>, MirrorReads {
     return record.prefixes.some(prefix =>
       key.startsWith(prefix) ? isIncluded(key) : below && prefix.startsWith(key) && isIncluded(prefix),
     )
-  }
-
-  apply(change: StoreChange, touched: TouchedTopics): void {
-    this.#rows.apply(change, () => {
-      touched.add(this.#registry.tables, 'mirror')
-    })
   }
 }
 

@@ -1,16 +1,14 @@
-import type { StoreChange } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
-import { Index, type TableRow } from '../bucket.js'
+import type { Replaced } from '../bucket.js'
 import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { parentDomains } from '../parent-domains.js'
 import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import type { Node } from '../types.js'
-import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
-import type { Table } from './table.js'
 import { lowerBound } from '../../lib/data/sorted-keys.js'
+import { RowTable, unlessEmpty } from './row-table.js'
 
 const minIdPrefix = 2
 
@@ -19,75 +17,57 @@ const idLength = 36
 const isIdLike = (text: string): boolean =>
   text.length <= idLength && text.replaceAll('-', '').length >= minIdPrefix && /^[0-9a-f-]+$/i.test(text)
 
-export interface NodeReads {
-  all(): readonly Node[]
-  /** Looks up a node by name, full ID or unique ID prefix (at least 2 hex digits). */
-  find(nameOrId: string): Node | undefined
-  /** Looks up a node by its full ID, even if another node has that ID as its name. */
-  withId(id: string): Node | undefined
-  /** Returns the nodes with this address or tagged address, for PTR queries. */
-  at(address: string): readonly Node[]
-  /** Nodes whose name ends in a dot and this domain. */
-  below(domain: string): readonly Node[]
-  readonly topics: {
-    all(): Topic
-    /** Covers one node with its services and checks. */
-    one(nameOrId: string): Topic
-  }
-}
-
 /** Nodes, indexed by name, ID and address. */
-export class NodeTable implements Table<NodeReads>, NodeReads {
-  readonly prefix = 'node'
-  readonly reads: NodeReads = this
-  readonly topics: NodeReads['topics'] = {
-    all: () => this.#registry.table('nodes'),
-    one: nameOrId => this.#topicOf(nameOrId),
+export class NodeTable extends RowTable<Node> {
+  override readonly topics = {
+    all: () => this.tableTopic(),
+    /** Covers one node with its services and checks. */
+    one: (nameOrId: string) => this.#topicOf(nameOrId),
   }
-  readonly #rows = new RowStore<Node>(decodeNode, node => node.node.toLowerCase())
-  readonly #byId = new Index<Node>()
-  readonly #byAddress = new Index<Node>()
-  readonly #byDomain = new Index<Node>()
+  readonly #byId = this.index(({ id }) => unlessEmpty(id.toLowerCase()))
+  readonly #byAddress = this.index(({ address, taggedAddresses }) =>
+    [address, ...Object.values(taggedAddresses ?? {})].filter(one => one !== '').map(canonicalAddress),
+  )
+  readonly #byDomain = this.index(({ node }) => parentDomains(node))
   /** IDs, by lowercase name, of nodes whose topic was requested by ID since they last changed. */
   #watchedById = new Map<string, string>()
   /** Lengths of requested IDs and prefixes that matched no single node. Usually empty. */
   #missedLengths = new Set<number>()
   #ids: readonly string[] | undefined
-  readonly #registry: Topics
   readonly #services: ServiceTable
 
   constructor(registry: Topics, services: ServiceTable) {
-    this.#registry = registry
+    super(registry, { prefix: 'node', topic: 'nodes', decode: decodeNode, order: ({ node }) => node.toLowerCase() })
     this.#services = services
   }
 
-  all(): readonly Node[] {
-    return this.#rows.all()
-  }
   /** Looks up a node by name only. */
   named(name: string): Node | undefined {
-    return this.#rows.get(nodeKey(name))
+    return this.withKey(nodeKey(name))
   }
+  /** Looks up a node by its full ID, even if another node has that ID as its name. */
   withId(id: string): Node | undefined {
     return this.#byId.values(id.toLowerCase())[0]
   }
+  /** Returns the nodes with this address or tagged address, for PTR queries. */
   at(address: string): readonly Node[] {
     return this.#byAddress.values(canonicalAddress(address))
   }
+  /** Nodes whose name ends in a dot and this domain. */
   below(domain: string): readonly Node[] {
     return this.#byDomain.values(domain.toLowerCase())
   }
 
+  /** Looks up a node by name, full ID or unique ID prefix (at least 2 hex digits). */
   find(nameOrId: string): Node | undefined {
     return this.named(nameOrId) ?? (isIdLike(nameOrId) ? this.#findByIdPrefix(nameOrId.toLowerCase()) : undefined)
   }
 
-  apply(change: StoreChange, touched: TouchedTopics): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) this.#unindex(before)
-      if (after !== undefined) this.#index(after)
-      this.#touch(before?.value, after?.value, touched)
-    })
+  protected override onReplaced(replaced: Replaced<Node>, touched: TouchedTopics): void {
+    super.onReplaced(replaced, touched)
+    this.#ids = undefined
+    if (replaced.before !== undefined) this.#watchedById.delete(replaced.before.value.node.toLowerCase())
+    this.#touch(replaced.before?.value, replaced.after?.value, touched)
   }
 
   takeOver(previous: NodeTable): void {
@@ -101,13 +81,13 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     if (found !== undefined) {
       const name = found.node.toLowerCase()
       if (name !== nameOrId.toLowerCase()) this.#watchedById.set(name, found.id.toLowerCase())
-      return this.#registry.of(topics, name)
+      return this.registry.of(topics, name)
     }
-    if (!isIdLike(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
+    if (!isIdLike(nameOrId)) return this.registry.of(topics, nameOrId.toLowerCase())
     this.#missedLengths.add(nameOrId.length)
     // Readers by ID have seen the index of the node that had the ID. Start at the last change of any node, so that the
     // index never goes backward.
-    return this.#registry.of(topics, nameOrId.toLowerCase(), this.topics.all().index)
+    return this.registry.of(topics, nameOrId.toLowerCase(), this.topics.all().index)
   }
 
   #findByIdPrefix(prefix: string): Node | undefined {
@@ -122,27 +102,11 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     return this.#byId.values(id)[0]
   }
 
-  #unindex({ key, value }: TableRow<Node>): void {
-    this.#watchedById.delete(value.node.toLowerCase())
-    this.#ids = undefined
-    this.#byId.remove(value.id.toLowerCase(), key)
-    for (const address of addressesOf(value)) this.#byAddress.remove(address, key)
-    for (const domain of parentDomains(value.node)) this.#byDomain.remove(domain, key)
-  }
-
-  #index(row: TableRow<Node>): void {
-    this.#ids = undefined
-    if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
-    for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
-    for (const domain of parentDomains(row.value.node)) this.#byDomain.put(domain, row)
-  }
-
   #touch(before: Node | undefined, after: Node | undefined, touched: TouchedTopics): void {
     const name = (after ?? before)?.node.toLowerCase() ?? ''
-    touched.add(this.#registry.tables, 'nodes')
     touched.add(this.#services.byNodeTopics, name)
     this.#services.touchNode(name, touched)
-    touched.add(this.#registry.tables, 'instances-and-nodes')
+    touched.add(this.registry.tables, 'instances-and-nodes')
     if (before?.id !== after?.id)
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
     // Until a node named "db1" existed, that name resolved to the node with that ID prefix.
@@ -159,10 +123,3 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     }
   }
 }
-
-const addressesOf = (node: Node): ReadonlySet<string> =>
-  new Set(
-    [node.address, ...Object.values(node.taggedAddresses ?? {})]
-      .filter(address => address !== '')
-      .map(canonicalAddress),
-  )

@@ -3,7 +3,7 @@ import type { OriginType } from '../../model/catalog/declared.js'
 import type { Revision, StoreChange } from '../../store/index.js'
 import { parse, text } from '../fields.js'
 import { originKey } from '../keys.js'
-import type { Topic, Topics, TouchedTopics } from '../topics.js'
+import type { Topics, TouchedTopics } from '../topics.js'
 import type { ServiceTable } from './services.js'
 import { changedKey, changedKeys, type Table } from './table.js'
 
@@ -19,24 +19,14 @@ export type OriginData = { readonly adopted?: boolean } & (
 
 export type OriginRecord = OriginData & { readonly modified: Revision }
 
-/** The ID of a key is its name, that of a query its UUID, and that of a node its name in lower case. */
-export interface OriginReads {
-  get(type: OriginType, id: string): OriginRecord | undefined
-  /** Returns the position that declares an object, or undefined if none does. */
-  locationOf(type: OriginType, id: string): string | undefined
-  checksOf(node: string): readonly string[]
-  /** Yields the IDs of declared objects in byte order. Consume them before the next write. */
-  ids(type: OriginType, prefix?: string): Iterable<string>
-  /** Called with the name of each key whose origin changes. */
-  readonly keyListeners: Set<(key: string) => void>
-  readonly topics: { all(): Topic }
-}
-
-/** Marks the objects that config files own. The objects themselves are unchanged. */
-export class OriginTable implements Table<OriginReads>, OriginReads {
+/**
+ * Marks the objects that config files own. The objects themselves are unchanged. The ID of a key is its name, that of a
+ * query its UUID, and that of a node its name in lower case.
+ */
+export class OriginTable implements Table {
   readonly prefix = 'origin'
-  readonly reads: OriginReads = this
-  readonly topics: OriginReads['topics'] = { all: () => this.#registry.table('origins') }
+  readonly topics = { all: () => this.#registry.table('origins') }
+  /** Called with the name of each key whose origin changes. */
   keyListeners = new Set<(key: string) => void>()
   readonly #registry: Topics
   readonly #services: ServiceTable
@@ -52,6 +42,7 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     return this.#rows.size === 0 ? undefined : this.#rows.get(originKey(type, id))
   }
 
+  /** Returns the position that declares an object, or undefined if none does. */
   locationOf(type: OriginType, id: string): string | undefined {
     const origin = this.get(type, id)
     if (origin === undefined) return undefined
@@ -63,6 +54,7 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     return (origin !== undefined && 'location' in origin ? origin.checks : undefined) ?? []
   }
 
+  /** Yields the IDs of declared objects in byte order. Consume them before the next write. */
   *ids(type: OriginType, prefix = ''): Iterable<string> {
     const { length } = originKey(type, '')
     for (const key of this.#order.below(originKey(type, prefix))) yield key.slice(length)

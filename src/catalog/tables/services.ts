@@ -1,83 +1,59 @@
 import { sameData } from '../../lib/data/plain-data.js'
-import type { StoreChange } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
-import { Index } from '../bucket.js'
+import type { Replaced } from '../bucket.js'
 import { decodeService } from '../entry-codec.js'
 import { serviceKey } from '../keys.js'
 import { pair } from '../order.js'
-import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
+import type { Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import type { Service } from '../types.js'
 import { RemovedServices, type RemovedService } from './removed-services.js'
-import { RowStore } from './row-store.js'
 import { ServiceNames, type NamedTags } from './service-names.js'
-import type { Table } from './table.js'
-
-export interface ServiceReads {
-  get(node: string, id: string): Service | undefined
-  /** Looks a service up by its store key. */
-  withKey(key: string): Service | undefined
-  ofNode(node: string): readonly Service[]
-  /** Returns the services with this service address, for PTR queries. */
-  at(address: string): readonly Service[]
-  /** Returns the union of tags for each service name, as in `/v1/catalog/services`. */
-  names(): readonly NamedTags[]
-  /** Returns the names in use that equal this one ignoring case, which DNS cannot distinguish. */
-  spellings(name: string): readonly string[]
-  /** Returns the services that lost their last instance within the last hour. */
-  removed(): readonly RemovedService[]
-  readonly topics: {
-    /** Only the names and tags of all services. */
-    names(): Topic
-    /** Every instance, without its checks. Clients watch the list of services to learn of changed instances. */
-    instances(): Topic
-    /** Every instance and every node. */
-    instancesAndNodes(): Topic
-  }
-}
+import { RowTable, unlessEmpty } from './row-table.js'
 
 /** Service instances, indexed by node, name and address. */
-export class ServiceTable implements Table<ServiceReads>, ServiceReads {
-  readonly prefix = 'service'
-  readonly reads: ServiceReads = this
-  readonly topics: ServiceReads['topics'] = {
-    names: () => this.#registry.table('services'),
-    instances: () => this.#registry.table('instances'),
-    instancesAndNodes: () => this.#registry.table('instances-and-nodes'),
+export class ServiceTable extends RowTable<Service> {
+  override readonly topics = {
+    /** Every instance, without its checks. Clients watch the list of services to learn of changed instances. */
+    all: () => this.tableTopic(),
+    /** Only the names and tags of all services. */
+    names: () => this.registry.table('services'),
+    /** Every instance and every node. */
+    instancesAndNodes: () => this.registry.table('instances-and-nodes'),
   }
-  /** Topics `service:<name>`. */
-  readonly byNameTopics: TopicFamily
+  readonly byNameTopics = this.registry.family('service', name => this.#byName.has(name))
   /** Topics `node:<name>`; held here because the node table is built on this one. */
   readonly byNodeTopics: TopicFamily
   readonly #names = new ServiceNames()
-  readonly #rows = new RowStore<Service>(decodeService, service => pair(service.node.toLowerCase(), service.id))
-  readonly #byName = new Index<Service>()
-  readonly #byNode = new Index<Service>()
-  readonly #byAddress = new Index<Service>()
-  readonly #registry: Topics
-  #removed: RemovedServices
+  readonly #byName = this.index(({ name }) => [name.toLowerCase()])
+  readonly #byNode = this.index(({ node }) => [node.toLowerCase()])
+  readonly #byAddress = this.index(({ address }) => unlessEmpty(address).map(canonicalAddress))
+  #removed = new RemovedServices(this.registry.clock)
 
   constructor(registry: Topics, nodeExists: (node: string) => boolean) {
-    this.#registry = registry
-    this.#removed = new RemovedServices(registry.clock)
-    this.byNameTopics = registry.family('service', name => this.#byName.has(name))
+    super(registry, {
+      prefix: 'service',
+      topic: 'instances',
+      decode: decodeService,
+      order: ({ node, id }) => pair(node.toLowerCase(), id),
+    })
     this.byNodeTopics = registry.family('node', nodeExists)
   }
 
   get(node: string, id: string): Service | undefined {
-    return this.#rows.get(serviceKey(node, id))
-  }
-  withKey(key: string): Service | undefined {
-    return this.#rows.get(key)
+    return this.withKey(serviceKey(node, id))
   }
   ofNode(node: string): readonly Service[] {
     return this.#byNode.values(node.toLowerCase())
   }
+  /** Returns the union of tags for each service name, as in `/v1/catalog/services`. */
   names(): readonly NamedTags[] {
     return this.#names.list()
   }
+  /** Returns the names in use that equal this one ignoring case, which DNS cannot distinguish. */
   spellings(name: string): readonly string[] {
     return this.#names.spellings(name)
   }
+  /** Returns the services that lost their last instance within the last hour. */
   removed(): readonly RemovedService[] {
     return this.#removed.list().filter(({ name }) => !this.#byName.has(name.toLowerCase()))
   }
@@ -85,6 +61,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   named(name: string): readonly Service[] {
     return this.#byName.values(name)
   }
+  /** Returns the services with this service address, for PTR queries. */
   at(address: string): readonly Service[] {
     return this.#byAddress.values(canonicalAddress(address))
   }
@@ -100,15 +77,11 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
     touched.instances.add(service)
   }
 
-  apply(change: StoreChange, touched: TouchedTopics): void {
-    this.#rows.apply(change, replaced => {
-      this.#byName.replace(replaced, ({ name }) => name.toLowerCase())
-      this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
-      this.#byAddress.replace(replaced, ({ address }) => (address === '' ? undefined : canonicalAddress(address)))
-      const before = replaced.before?.value
-      if (before !== undefined && !this.#byName.has(before.name.toLowerCase())) this.#removed.add(before, touched.at)
-      this.#touch(before, replaced.after?.value, touched)
-    })
+  protected override onReplaced(replaced: Replaced<Service>, touched: TouchedTopics): void {
+    super.onReplaced(replaced, touched)
+    const before = replaced.before?.value
+    if (before !== undefined && !this.#byName.has(before.name.toLowerCase())) this.#removed.add(before, touched.at)
+    this.#touch(before, replaced.after?.value, touched)
   }
 
   takeOver(previous: ServiceTable): void {
@@ -116,8 +89,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   #touch(before: Service | undefined, after: Service | undefined, touched: TouchedTopics): void {
-    touched.add(this.#registry.tables, 'instances')
-    touched.add(this.#registry.tables, 'instances-and-nodes')
+    touched.add(this.registry.tables, 'instances-and-nodes')
     const hasSameName = before?.name === after?.name
     if (before !== undefined && !(hasSameName && before.node === after?.node)) this.#touchInstance(before, touched)
     if (after !== undefined) this.#touchInstance(after, touched)
@@ -130,6 +102,6 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   settle(touched: TouchedTopics): void {
-    if (this.#names.settle()) touched.add(this.#registry.tables, 'services')
+    if (this.#names.settle()) touched.add(this.registry.tables, 'services')
   }
 }

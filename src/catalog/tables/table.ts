@@ -4,12 +4,9 @@ import type { TouchedTopics } from '../topics.js'
 /**
  * The in-memory form of all store keys under `<prefix>/`, with its indexes. Changes arrive one at a time in no
  * guaranteed order within a batch (a load delivers checks before their services), so joins are computed at read time.
- * To add a table, add a file here and a line in `tables.ts`.
  */
-export interface Table<Reads> {
+export interface Table {
   readonly prefix: string
-  /** The read-only interface that the catalog exposes. */
-  readonly reads: Reads
   /**
    * Applies one change and adds the affected topics to `touched`.
    * @throws MusterError CATALOG_UNREADABLE if the value cannot be decoded; the key is then treated as deleted
@@ -23,6 +20,9 @@ export interface Table<Reads> {
    */
   takeOver?(previous: this): void
 }
+
+/** What readers see of a table: its public members, except those that only the catalog and other tables use. */
+export type ReadsOf<Some> = Omit<Some, keyof Table | `touch${string}` | `by${string}Topics` | 'beforeChange'>
 
 type Rows = ReadonlyMap<string, { readonly modified: Revision }>
 

@@ -118,7 +118,7 @@ export class DeclaredNodes implements DeclaredKind {
   topics(): readonly Topic[] {
     const { origins, nodes, services, checks } = this.#deps.catalog
     if (this.#nodes.length === 0) return [origins.topics.all()]
-    return [origins.topics.all(), nodes.topics.all(), services.topics.instances(), checks.topics.inState('any')]
+    return [origins.topics.all(), nodes.topics.all(), services.topics.all(), checks.topics.inState('any')]
   }
 
   #write({ name, data, origin }: PreparedNode): Change | [] {

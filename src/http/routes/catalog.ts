@@ -150,7 +150,7 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { topics } = catalog.services
   if (byMeta === undefined && filter === undefined) {
     return reads.respond(request, {
-      topic: isNamesOnly ? topics.names() : topics.instances(),
+      topic: isNamesOnly ? topics.names() : topics.all(),
       varyBy: ['names-only'],
       cacheable: true,
       build: (_isClientWaiting, aclFilter) =>

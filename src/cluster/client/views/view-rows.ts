@@ -106,7 +106,7 @@ export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kin
     case 'nodes':
       return catalog.nodes.topics.all()
     case 'names':
-      return name === everyInstance ? catalog.services.topics.instances() : catalog.services.topics.names()
+      return name === everyInstance ? catalog.services.topics.all() : catalog.services.topics.names()
     case 'node-entries':
       return catalog.nodes.topics.one(name)
     case 'node': {
