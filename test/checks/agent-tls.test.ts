@@ -3,7 +3,7 @@ import { createSecureServer } from 'node:http2'
 import { createServer } from 'node:https'
 import type { AddressInfo, Server } from 'node:net'
 import t, { type Test } from 'tap'
-import { encodeHealthRequest, decodeServingStatus } from '../../src/checks/kinds/grpc/runner.js'
+import { healthRequest, healthResponse } from '../../src/checks/kinds/grpc/runner.js'
 import { kinds, type CheckTls } from '../../src/checks/index.js'
 import { CertificateReloader } from '../../src/lib/tls/index.js'
 import { testCa, writePem } from '../support/test-ca.js'
@@ -96,10 +96,10 @@ async function grpcServer(t: Test, ca: string, { cert, key }: { cert: string; ke
     path: '/grpc.health.v1.Health/Check',
     requestStream: false,
     responseStream: false,
-    requestSerialize: encodeHealthRequest,
+    requestSerialize: (service: string) => healthRequest.encode({ service }),
     requestDeserialize: (bytes: Buffer) => bytes,
     responseSerialize: (status: number) => Buffer.from([0x08, status]),
-    responseDeserialize: decodeServingStatus,
+    responseDeserialize: (bytes: Buffer) => healthResponse.decode(bytes).status,
   } as const
   server.addService(
     { Check: check },

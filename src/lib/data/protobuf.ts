@@ -7,14 +7,14 @@ export class MalformedMessage extends Error {
 }
 
 /** The protobuf wire types that etcd and gRPC health messages use, including in unknown fields. */
-const wire = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const
+export const wire = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const
 
 const firstSize = 256
 const two32 = 2 ** 32
 
 /**
  * Encodes a protobuf message back to front, so that each length is known when it is written. Write fields in reverse
- * order. Undefined and default values are omitted.
+ * order.
  */
 export class ProtobufWriter {
   #bytes = Buffer.allocUnsafe(firstSize)
@@ -25,38 +25,7 @@ export class ProtobufWriter {
     return this.#bytes.subarray(this.#at)
   }
 
-  bytes(field: number, value: Uint8Array | undefined): void {
-    if (value !== undefined && value.length > 0) this.#lengthDelimited(field, value)
-  }
-
-  text(field: number, value: string): void {
-    if (value !== '') this.#lengthDelimited(field, Buffer.from(value))
-  }
-
-  texts(field: number, values: readonly string[]): void {
-    for (let i = values.length - 1; i >= 0; i--) this.#lengthDelimited(field, Buffer.from(values[i] ?? ''))
-  }
-
-  flag(field: number, value: boolean | undefined): void {
-    if (value === true) this.#number(field, 1)
-  }
-
-  /** Writes a non-negative safe integer. */
-  integer(field: number, value: number | undefined): void {
-    if (value !== undefined && value !== 0) this.#number(field, value)
-  }
-
-  /** Writes an integer in a oneof, where 0 must not be omitted. */
-  alternative(field: number, value: number | undefined): void {
-    if (value !== undefined) this.#number(field, value)
-  }
-
-  /** Writes a 64-bit integer given as a decimal string. */
-  id(field: number, value: string | undefined): void {
-    if (value !== undefined && value !== '0') this.unsigned(field, BigInt.asUintN(64, BigInt(value)))
-  }
-
-  /** Writes a uint64, even if it is 0, as proto2 required fields need. */
+  /** Writes a uint64. */
   unsigned(field: number, value: bigint): void {
     let left = value
     const groups: number[] = []
@@ -69,28 +38,20 @@ export class ProtobufWriter {
   }
 
   /** Writes a nested message; `write` writes its fields. */
-  message<Value>(field: number, value: Value | undefined, write: (writer: ProtobufWriter, value: Value) => void): void {
-    if (value === undefined) return
+  message<Value>(field: number, value: Value, write: (writer: ProtobufWriter, value: Value) => void): void {
     const left = this.#bytes.length - this.#at
     write(this, value)
     this.#varint(this.#bytes.length - this.#at - left)
     this.#varint(field * 8 + wire.bytes)
   }
 
-  messages<Value>(
-    field: number,
-    values: readonly Value[],
-    write: (writer: ProtobufWriter, value: Value) => void,
-  ): void {
-    for (let i = values.length - 1; i >= 0; i--) this.message(field, values[i], write)
-  }
-
-  #number(field: number, value: number): void {
+  /** Writes a non-negative safe integer. */
+  integer(field: number, value: number): void {
     this.#varint(value)
     this.#varint(field * 8 + wire.varint)
   }
 
-  #lengthDelimited(field: number, value: Uint8Array): void {
+  bytes(field: number, value: Uint8Array): void {
     this.#makeRoom(value.length)
     this.#at -= value.length
     this.#bytes.set(value, this.#at)
@@ -146,11 +107,6 @@ export class ProtobufReader {
     return this.#low
   }
 
-  flag(): boolean {
-    this.#varint()
-    return this.#low !== 0 || this.#high !== 0
-  }
-
   /** @throws MalformedMessage also if the value is not a safe integer */
   integer(): number {
     this.#varint()
@@ -162,31 +118,13 @@ export class ProtobufReader {
   /** Reads a uint64. */
   unsigned(): bigint {
     this.#varint()
-    return this.#asBigInt()
-  }
-
-  /** Reads a uint64 as a decimal string. */
-  id(): string {
-    this.#varint()
-    return this.#high === 0 ? String(this.#low) : this.#asBigInt().toString()
-  }
-
-  /** Reads an int64 as a decimal string. */
-  signedId(): string {
-    this.#varint()
-    return this.#high === 0 ? String(this.#low) : BigInt.asIntN(64, this.#asBigInt()).toString()
+    return (BigInt(this.#high) << 32n) | BigInt(this.#low)
   }
 
   bytes(): Buffer {
     const length = this.#length()
     this.#at += length
     return this.#bytes.subarray(this.#at - length, this.#at)
-  }
-
-  text(): string {
-    const length = this.#length()
-    this.#at += length
-    return this.#bytes.toString('utf8', this.#at - length, this.#at)
   }
 
   /** Reads a nested message; `read` must consume all of it. */
@@ -216,10 +154,6 @@ export class ProtobufReader {
       default:
         throw new MalformedMessage(`wire type ${tag & 7} is not a protobuf type that is read here`)
     }
-  }
-
-  #asBigInt(): bigint {
-    return (BigInt(this.#high) << 32n) | BigInt(this.#low)
   }
 
   #skipBytes(count: number): void {

@@ -3,7 +3,8 @@ import { GrpcCall } from '../../../lib/grpc/call.js'
 import { GrpcConnection } from '../../../lib/grpc/connection.js'
 import { GrpcError, grpcCode, grpcCodeName } from '../../../lib/grpc/grpc-error.js'
 import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
-import { MalformedMessage, ProtobufReader, ProtobufWriter } from '../../../lib/data/protobuf.js'
+import { integer, message, string } from '../../../lib/data/protobuf-schema.js'
+import { MalformedMessage } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { timerDelay } from '../../../lib/async/clock.js'
@@ -11,34 +12,9 @@ import { containerMessageBytes } from '../../container-limits.js'
 import { checkTls } from '../../check-tls.js'
 import type { RunContext, PolledKind } from '../../types.js'
 
-/*
- * The two messages of grpc.health.v1: `HealthCheckRequest { string service = 1 }` and
- * `HealthCheckResponse { ServingStatus status = 1 }`.
- */
-
-export function encodeHealthRequest(service: string): Buffer {
-  const writer = new ProtobufWriter()
-  writer.text(1, service)
-  return writer.finish()
-}
-
-/** Protobuf tag of the response status: field 1, varint. */
-const statusTag = 0x08
-
-/**
- * Decodes the status of a response. Absent means 0 (UNKNOWN), as in protobuf.
- * @throws MalformedMessage
- */
-export function decodeServingStatus(bytes: Buffer): number {
-  const reader = new ProtobufReader(bytes)
-  let status = 0
-  while (reader.more) {
-    const tag = reader.tag()
-    if (tag === statusTag) status = reader.integer()
-    else reader.skip(tag)
-  }
-  return status
-}
+/** The two messages of grpc.health.v1. A response without a status means 0 (UNKNOWN). */
+export const healthRequest = message({ service: [1, string] })
+export const healthResponse = message({ status: [1, integer] })
 
 /** Returns the enum name, such as `NOT_SERVING` for 2. */
 const servingStatusName = (status: number): string =>
@@ -96,12 +72,12 @@ function checkHealth(
     { path: '/grpc.health.v1.Health/Check', metadata, timeout, maxMessageBytes },
     {
       opened: call => {
-        call.write(encodeHealthRequest(options.service), true)
+        call.write(healthRequest.encode({ service: options.service }), true)
       },
       message: bytes => {
         if (status !== undefined) throw new GrpcError(grpcCode.unimplemented, 'Too many responses received')
         try {
-          status = decodeServingStatus(bytes)
+          status = healthResponse.decode(bytes).status
         } catch (error) {
           throw error instanceof MalformedMessage ? new GrpcError(grpcCode.internal, error.message) : error
         }

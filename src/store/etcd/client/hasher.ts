@@ -1,5 +1,4 @@
 import { EtcdChannel } from './channel.js'
-import { hashKv } from './protocol/hash-method.js'
 import { methods } from './protocol/methods.js'
 import type { EtcdConnection } from './types.js'
 
@@ -39,10 +38,10 @@ export class EtcdHasher {
     // An idle cluster is compacted at its latest revision. If a request names that revision, etcd 3.4 rejects it, and
     // later versions return a cached hash. All versions read their database for a request that names no revision.
     if ((await this.latestRevision()) === revision) {
-      const { latestRevision, hash, compactRevision } = await this.#channel.call(hashKv, { revision: 0 }, options)
-      if (latestRevision === revision) return { hash, compactRevision }
+      const { header, hash, compactRevision } = await this.#channel.call(methods.hashKv, { revision: 0 }, options)
+      if (header.revision === revision) return { hash, compactRevision }
     }
-    const { hash, compactRevision } = await this.#channel.call(hashKv, { revision }, options)
+    const { hash, compactRevision } = await this.#channel.call(methods.hashKv, { revision }, options)
     return { hash, compactRevision }
   }
 

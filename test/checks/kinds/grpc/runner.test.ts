@@ -1,6 +1,6 @@
 import * as grpc from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
-import { decodeServingStatus, encodeHealthRequest } from '../../../../src/checks/kinds/grpc/runner.js'
+import { healthRequest, healthResponse } from '../../../../src/checks/kinds/grpc/runner.js'
 import { kinds, type CheckResult } from '../../../../src/checks/index.js'
 import { testCertificate } from '../../../support/certificate.js'
 import fc from '../../../support/fast-check.js'
@@ -39,11 +39,11 @@ async function serve(t: Test, credentials = grpc.ServerCredentials.createInsecur
         path: '/grpc.health.v1.Health/Check',
         requestStream: false,
         responseStream: false,
-        requestSerialize: encodeHealthRequest,
+        requestSerialize: (service: string) => healthRequest.encode({ service }),
         requestDeserialize: (bytes: Buffer) => ({ service: bytes.subarray(2).toString() }),
         responseSerialize: (status: number) =>
           status === large ? Buffer.alloc(200, '\b\x01') : Buffer.from([0x08, status]),
-        responseDeserialize: decodeServingStatus,
+        responseDeserialize: (bytes: Buffer) => healthResponse.decode(bytes).status,
       },
     },
     {
@@ -97,22 +97,22 @@ void t.test('a gRPC check over TLS rejects an untrusted certificate unless tls_s
 })
 
 void t.test('gRPC health requests are encoded and responses decoded as protobuf', t => {
-  t.strictSame(encodeHealthRequest(''), Buffer.alloc(0))
-  t.strictSame(encodeHealthRequest('ab'), Buffer.from([0x0a, 2, 0x61, 0x62]))
-  t.strictSame(encodeHealthRequest('x'.repeat(300)).subarray(0, 3), Buffer.from([0x0a, 0xac, 0x02]))
+  t.strictSame(healthRequest.encode({ service: '' }), Buffer.alloc(0))
+  t.strictSame(healthRequest.encode({ service: 'ab' }), Buffer.from([0x0a, 2, 0x61, 0x62]))
+  t.strictSame(healthRequest.encode({ service: 'x'.repeat(300) }).subarray(0, 3), Buffer.from([0x0a, 0xac, 0x02]))
   for (const [name, bytes, expected] of [
     ['an empty message', [], 0],
     ['serving', [8, 1], 1],
     ['other fields before and after', [0x12, 2, 9, 9, 0x25, 1, 2, 3, 4, 8, 2, 0x19, 1, 2, 3, 4, 5, 6, 7, 8], 2],
     ['the last status wins', [8, 1, 8, 3], 3],
   ] as const)
-    t.equal(decodeServingStatus(Buffer.from(bytes)), expected, name)
-  t.throws(() => decodeServingStatus(Buffer.from([8])), /ends too early/)
-  t.throws(() => decodeServingStatus(Buffer.from([0x0f])), /not a protobuf/)
+    t.equal(healthResponse.decode(Buffer.from(bytes)).status, expected, name)
+  t.throws(() => healthResponse.decode(Buffer.from([8])).status, /ends too early/)
+  t.throws(() => healthResponse.decode(Buffer.from([0x0f])).status, /not a protobuf/)
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), bytes => {
       try {
-        return typeof decodeServingStatus(Buffer.from(bytes)) === 'number'
+        return typeof healthResponse.decode(Buffer.from(bytes)).status === 'number'
       } catch (error) {
         return error instanceof Error
       }

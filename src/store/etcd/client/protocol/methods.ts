@@ -1,7 +1,5 @@
-import * as decoders from './read-messages.js'
-import * as encoders from './write-messages.js'
-import { decodeMessage, type MessageDecoder } from './read-messages.js'
-import { encodeMessage, type MessageEncoder } from './write-messages.js'
+import type { MessageType } from '../../../../lib/data/protobuf-schema.js'
+import * as messages from './etcd-messages.js'
 
 /** An etcd API method: its path and message codecs. */
 export interface EtcdMethod<Request, Response> {
@@ -13,31 +11,28 @@ export interface EtcdMethod<Request, Response> {
 
 const method = <Request, Response>(
   name: string,
-  write: MessageEncoder<Request>,
-  read: MessageDecoder<Response>,
-): EtcdMethod<Request, Response> => ({
-  path: `/etcdserverpb.${name}`,
-  encode: request => encodeMessage(write, request),
-  decode: bytes => decodeMessage(read, bytes),
-})
+  request: MessageType<Request>,
+  response: MessageType<Response>,
+): EtcdMethod<Request, Response> => ({ path: `/etcdserverpb.${name}`, encode: request.encode, decode: response.decode })
 
 /** The methods of etcd's gRPC API that muster calls. */
 export const methods = {
-  range: method('KV/Range', encoders.writeRange, decoders.readRange),
-  txn: method('KV/Txn', encoders.writeTxn, decoders.readTxn),
-  compact: method('KV/Compact', encoders.writeCompaction, decoders.readEmpty),
-  watch: method('Watch/Watch', encoders.writeWatch, decoders.readWatch),
-  leaseGrant: method('Lease/LeaseGrant', encoders.writeLeaseGrant, decoders.readLeaseGrant),
-  leaseRevoke: method('Lease/LeaseRevoke', encoders.writeId, decoders.readLeaseRevoke),
-  leaseKeepAlive: method('Lease/LeaseKeepAlive', encoders.writeId, decoders.readKeepAlive),
-  memberAdd: method('Cluster/MemberAdd', encoders.writeMemberAdd, decoders.readMemberAdd),
-  memberRemove: method('Cluster/MemberRemove', encoders.writeId, decoders.readEmpty),
-  memberUpdate: method('Cluster/MemberUpdate', encoders.writeMemberUpdate, decoders.readEmpty),
-  memberList: method('Cluster/MemberList', encoders.writeMemberList, decoders.readMemberList),
-  memberPromote: method('Cluster/MemberPromote', encoders.writeId, decoders.readEmpty),
-  alarm: method('Maintenance/Alarm', encoders.writeAlarm, decoders.readAlarm),
-  status: method('Maintenance/Status', encoders.writeEmpty, decoders.readStatus),
-  defragment: method('Maintenance/Defragment', encoders.writeEmpty, decoders.readEmpty),
-  moveLeader: method('Maintenance/MoveLeader', encoders.writeMoveLeader, decoders.readEmpty),
-  authenticate: method('Auth/Authenticate', encoders.writeAuthenticate, decoders.readAuthenticate),
+  range: method('KV/Range', messages.rangeRequest, messages.rangeResponse),
+  txn: method('KV/Txn', messages.txnRequest, messages.txnResponse),
+  compact: method('KV/Compact', messages.compactionRequest, messages.empty),
+  watch: method('Watch/Watch', messages.watchRequest, messages.watchResponse),
+  leaseGrant: method('Lease/LeaseGrant', messages.leaseGrantRequest, messages.leaseGrantResponse),
+  leaseRevoke: method('Lease/LeaseRevoke', messages.leaseId, messages.leaseRevokeResponse),
+  leaseKeepAlive: method('Lease/LeaseKeepAlive', messages.leaseId, messages.keepAliveResponse),
+  memberAdd: method('Cluster/MemberAdd', messages.memberAddRequest, messages.memberAddResponse),
+  memberRemove: method('Cluster/MemberRemove', messages.memberId, messages.empty),
+  memberUpdate: method('Cluster/MemberUpdate', messages.memberUpdateRequest, messages.empty),
+  memberList: method('Cluster/MemberList', messages.memberListRequest, messages.memberListResponse),
+  memberPromote: method('Cluster/MemberPromote', messages.memberId, messages.empty),
+  alarm: method('Maintenance/Alarm', messages.alarmRequest, messages.alarmResponse),
+  status: method('Maintenance/Status', messages.empty, messages.statusResponse),
+  defragment: method('Maintenance/Defragment', messages.empty, messages.empty),
+  hashKv: method('Maintenance/HashKV', messages.hashRequest, messages.hashResponse),
+  moveLeader: method('Maintenance/MoveLeader', messages.moveLeaderRequest, messages.empty),
+  authenticate: method('Auth/Authenticate', messages.authenticateRequest, messages.authenticateResponse),
 }

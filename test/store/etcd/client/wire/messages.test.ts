@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import type {
-  ResponseHeader,
   EtcdKeyValue,
   MemberMessage,
-  HeaderWithIds,
   RangeRequest,
   RangeResponse,
   RequestOp,
@@ -32,7 +30,6 @@ const range: fc.Arbitrary<RangeRequest> = fc.record(
     rangeEnd: bytes,
     limit: count,
     revision: count,
-    keysOnly: fc.boolean(),
     countOnly: fc.boolean(),
     serializable: fc.boolean(),
   },
@@ -99,6 +96,10 @@ function written<Request extends object>(
 }
 
 written('RangeRequest', methods.range, range)
+void t.test('an empty range end is omitted, since etcd would read it as "all later keys"', async t => {
+  const key = Buffer.from('a')
+  t.strictSame(methods.range.encode({ key, rangeEnd: Buffer.alloc(0) }), methods.range.encode({ key }))
+})
 written('TxnRequest', methods.txn, txn)
 written('CompactionRequest', methods.compact, fc.record({ revision: count, physical: fc.boolean() }))
 written(
@@ -126,8 +127,8 @@ const unread = fc.record(
   { requiredKeys: [] },
 )
 
-const header: fc.Arbitrary<ResponseHeader> = fc.record({ revision: count, raftTerm: count })
-const namedHeader: fc.Arbitrary<HeaderWithIds> = fc.record({
+const header = fc.record({ revision: count, raftTerm: count })
+const namedHeader = fc.record({
   clusterId: unsigned,
   memberId: unsigned,
   revision: signed,
