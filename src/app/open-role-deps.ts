@@ -10,13 +10,13 @@ import { type RunningParts, openMachine } from './cluster/open-machine.js'
 import type { Store } from '../store/store.js'
 import { WriteProblems, writeLocations } from './problems/write-problems.js'
 import { checkProxies } from '../checks/index.js'
-import { isSingleServer } from '../config/settings.js'
 import { maskOwnKeys } from './mask-own-keys.js'
 import { openAgentRpc } from './cluster/agent-rpc.js'
 import { openDenials } from './acl/acl-denials.js'
 import { openIdentities } from './cluster/identity.js'
 import { openMetrics } from './open-metrics.js'
 import { resolveNodeId } from '../agent/index.js'
+import { isSingleServer } from '../config/index.js'
 
 /** The code that only servers load. */
 export type ServerCode = typeof import('./roles/open-server.js')

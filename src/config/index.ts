@@ -1,5 +1,7 @@
 export * from './types.js'
 export * from './settings.js'
+export { hasConsent, isSingleServer } from './mode.js'
+export type { ListenerKind } from './resolve/addresses.js'
 export { aliasTarget, cycleMessage } from './combine/alias-cycles.js'
 export { agentFlags, configPaths } from './agent-flags.js'
 export { deployedAmong, isDirectoryOfNode, withDeployed } from './deployed-directories.js'

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { merge } from '../../src/config/combine/merge.js'
-import { resolve, type Environment } from '../../src/config/resolve/index.js'
+import { resolve } from '../../src/config/resolve/index.js'
+import type { Environment } from '../../src/config/resolve/stated.js'
 
 function resolved(value: Record<string, unknown>, environment: Partial<Environment> = {}) {
   const { settings, diagnostics } = resolve(merge([{ value }]), {

@@ -9,11 +9,11 @@ import { flagSettings, type FlagSettings } from '../read/flag-settings.js'
 import { emptyFolderAt } from '../read/listing.js'
 import type { RevisionFile } from '../read/revision-file.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
-import type { Environment } from '../resolve/index.js'
 import type { ConfigInput } from '../source-input.js'
 import type { Diagnostic } from '../types.js'
 import { parseFragment, type DiskFile } from './read-file.js'
 import { unlistedRoot, type Root } from './roots.js'
+import type { Environment } from '../resolve/stated.js'
 
 /** What the config paths held at one moment. `scan` returns the next value. */
 export interface Disk {

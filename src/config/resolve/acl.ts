@@ -1,20 +1,27 @@
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { unusableValue } from '../read/unusable-value.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
 const downPolicies = ['allow', 'deny', 'extend-cache', 'async-cache'] as const
 
-export function resolveAcl(reader: SettingsReader): Settings['acl'] {
+export function resolveAcl(reader: SettingsReader) {
   const written = reader.text('acl.down_policy')
   return {
     enabled: reader.flag('acl.enabled'),
     defaultPolicy: reader.text('acl.default_policy') === 'deny' ? 'deny' : 'allow',
+    /** Applies on a client agent while no server responds. */
     downPolicy: downPolicies.find(one => one === written) ?? 'extend-cache',
+    /** How long a client agent caches a token's permissions. */
     ttl: shortestTtl(reader),
     enableKeyListPolicy: reader.flag('acl.enable_key_list_policy'),
+    /** Whether a secondary datacenter also replicates tokens from the primary. */
     enableTokenReplication: reader.flag('acl.enable_token_replication'),
+    /**
+     * Which agent tokens set over the API are persisted across restarts. By default, only those whose request specifies
+     * it.
+     */
     tokenPersistence: tokenPersistence(reader),
+    /** Secrets; '' for none. */
     tokens: {
       initialManagement: reader.text('acl.tokens.master'),
       default: reader.text('acl.tokens.default'),
@@ -24,7 +31,7 @@ export function resolveAcl(reader: SettingsReader): Settings['acl'] {
       configFileServiceRegistration: reader.text('acl.tokens.config_file_service_registration'),
       dns: reader.text('acl.tokens.dns'),
     },
-  }
+  } as const
 }
 
 /**
@@ -38,7 +45,7 @@ function shortestTtl(reader: SettingsReader): Duration {
   return milliseconds(Math.min(token, policy, role === 0 ? token : role))
 }
 
-function tokenPersistence(reader: SettingsReader): Settings['acl']['tokenPersistence'] {
+function tokenPersistence(reader: SettingsReader): 'all' | 'on-request' | 'none' {
   const key = 'acl.enable_token_persistence'
   if (reader.written(key) === undefined) return 'on-request'
   return reader.flag(key) ? 'all' : 'none'

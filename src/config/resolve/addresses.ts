@@ -2,12 +2,13 @@ import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { isIpv6Wildcard, isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { mainAddress } from '../../model/catalog/served-addresses.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
-import type { ListenerKind, Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
 import type { AddressChoice, InterfaceAddress } from './interface-address.js'
 import type { SettingsReader } from './settings-reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
+
+export type ListenerKind = 'dns' | 'http' | 'https'
 
 const loopback = '127.0.0.1'
 
@@ -25,28 +26,14 @@ interface AddressContext {
  * Resolves listener and node addresses. Without `interfaces`, 127.0.0.1 substitutes for addresses that would have to be
  * detected.
  */
-export function resolveAddresses(
-  reader: SettingsReader,
-  interfaces: Interfaces,
-  context: AddressContext,
-): Pick<
-  Settings,
-  | 'bindAddr'
-  | 'advertiseAddr'
-  | 'advertiseAddrWan'
-  | 'clientAddrs'
-  | 'addresses'
-  | 'writtenAddresses'
-  | 'taggedAddresses'
-  | 'awaitsAddress'
-> {
+export function resolveAddresses(reader: SettingsReader, interfaces: Interfaces, context: AddressContext) {
   const clientAddrs = unique(listenerAddresses(reader, 'client_addr', interfaces, false))
   if (clientAddrs.length === 0) clientAddrs.push(loopback)
   const configured = (kind: ListenerKind): readonly string[] => {
     const own = unique(listenerAddresses(reader, `addresses.${kind}`, interfaces, kind !== 'dns'))
     return own.length > 0 ? own : clientAddrs
   }
-  const written = (kind: ListenerKind): Settings['writtenAddresses'][ListenerKind] => {
+  const written = (kind: ListenerKind) => {
     const text = reader.text(`addresses.${kind}`) || reader.text('client_addr')
     return {
       text,
@@ -64,8 +51,10 @@ export function resolveAddresses(
     ?? (followsDns ? addressOfDns(reader, dns, interfaces, context.choice) : undefined)
     ?? addressOfBind(reader, bindAddr, interfaces, context.choice)
   const advertised = {
+    /** Never a wildcard. */
     advertiseAddr,
     advertiseAddrWan: singleAddress(reader, 'advertise_addr_wan', interfaces) ?? advertiseAddr,
+    /** Only the user-defined ones. The agent fills in lan, wan and their _ipv4/_ipv6 forms. */
     taggedAddresses: resolveTagged(reader, interfaces),
   }
   const listener = (all: readonly string[]): readonly string[] =>
@@ -74,13 +63,20 @@ export function resolveAddresses(
     bindAddr,
     ...advertised,
     clientAddrs,
+    /** Bind addresses per listener. `http` and `https` entries may be `unix:///path`. */
     addresses: { dns: listener(dns), http: listener(configured('http')), https: listener(configured('https')) },
+    /** The agent advertises loopback only until the machine has an address on which DNS serves other machines. */
     awaitsAddress: followsDns && isLoopback(advertiseAddr),
+    /** The address settings in `addresses` as they are written, and whether a template in one found no address. */
     writtenAddresses: { dns: written('dns'), http: written('http'), https: written('https') },
   }
 }
 
-export type AdvertisedAddresses = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'taggedAddresses'>
+export interface AdvertisedAddresses {
+  readonly advertiseAddr: string
+  readonly advertiseAddrWan: string
+  readonly taggedAddresses: Readonly<Record<string, string>>
+}
 
 /** The address that DNS serves for a service that has none of its own. */
 export const servedNodeAddress = ({ advertiseAddr, taggedAddresses }: AdvertisedAddresses): string =>
@@ -232,7 +228,7 @@ function requireSingleAddress(reader: SettingsReader, found: readonly string[], 
 /** Tagged addresses that the agent derives from the advertise addresses. */
 const derived = new Set(['lan', 'wan', 'lan_ipv4', 'lan_ipv6', 'wan_ipv4', 'wan_ipv6'])
 
-function resolveTagged(reader: SettingsReader, interfaces: Interfaces): Settings['taggedAddresses'] {
+function resolveTagged(reader: SettingsReader, interfaces: Interfaces): Record<string, string> {
   const tagged: Record<string, string> = {}
   for (const [name, address] of Object.entries(reader.map('tagged_addresses'))) {
     const key = `tagged_addresses.${name}`

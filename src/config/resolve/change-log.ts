@@ -1,9 +1,9 @@
 import { minutes } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
-export function resolveChangeLog(reader: SettingsReader, { server }: Pick<Settings, 'server'>): Settings['changeLog'] {
+export function resolveChangeLog(reader: SettingsReader, { server }: Pick<Mode, 'server'>) {
   const maxAge = reader.duration('change_log.max_age')
   if (maxAge < minutes(1))
     reader.report('change_log.max_age', {

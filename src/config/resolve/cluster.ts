@@ -6,7 +6,6 @@ import type { Duration } from '../../lib/time/duration.js'
 import { isJoinString } from '../../model/acl/join-string.js'
 import { quote } from '../read/key-diagnostic.js'
 import { nodeAt } from '../read/keys.js'
-import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, listenAddress, singleAddress, type AdvertisedAddresses } from './addresses.js'
 import { networks } from './cidr.js'
@@ -20,9 +19,9 @@ const minReconnectTimeout = 8 * 3_600_000
 /** Resolves the settings for joining, contacting and reaping other agents. */
 export function resolveCluster(
   reader: SettingsReader,
-  addresses: AdvertisedAddresses & Pick<Settings, 'bindAddr'>,
+  addresses: AdvertisedAddresses & { readonly bindAddr: string },
   interfaces: Interfaces,
-): Settings['cluster'] {
+) {
   const disableRemoteExec = reader.flag('disable_remote_exec')
   if (!disableRemoteExec) {
     reader.report('disable_remote_exec', {
@@ -39,33 +38,47 @@ export function resolveCluster(
   return {
     startJoin: joinList('start_join'),
     startJoinWan: joinList('start_join_wan'),
+    /** Addresses and auto-join lookups, which may hold secrets. The same goes for `retryJoinWan`. */
     retryJoin: joinList('retry_join'),
     retryJoinWan: joinList('retry_join_wan'),
     retryInterval: durationAtLeast(reader, 'retry_interval', 1),
     retryIntervalWan: durationAtLeast(reader, 'retry_interval_wan', 1),
+    /** 0 means unlimited. */
     retryMax: reader.number('retry_max'),
     retryMaxWan: reader.number('retry_max_wan'),
     rejoinAfterLeave: reader.flag('rejoin_after_leave'),
+    /** How long a failed member stays listed. */
     reconnectTimeout: durationAtLeast(reader, 'reconnect_timeout', minReconnectTimeout, '8h'),
     reconnectTimeoutWan: durationAtLeast(reader, 'reconnect_timeout_wan', minReconnectTimeout, '8h'),
+    /** Bind addresses of the cluster port and the WAN port. */
     lanBind: bind('serf_lan'),
     wanBind: bind('serf_wan'),
+    /** CIDRs allowed to connect to the cluster port and the WAN port; empty allows all. */
     lanAllowedCidrs: networks(reader, 'serf_lan_allowed_cidrs'),
     wanAllowedCidrs: networks(reader, 'serf_wan_allowed_cidrs'),
+    /** How long requests wait for a leader. */
     rpcHoldTimeout: reader.duration('performance.rpc_hold_timeout'),
+    /** Whether this server may acquire the read lease. */
     readLease: reader.flag('performance.read_lease'),
+    /** 1 to 10: scales Raft's heartbeat and election times; 5 is Consul's default. */
     raftMultiplier: reader.number('performance.raft_multiplier'),
     disableCoordinates: reader.flag('disable_coordinates'),
     disableRemoteExec,
+    /**
+     * If above 0, catalog and health reads without a consistency mode are served as `stale` while the state is at most
+     * this old.
+     */
     discoveryMaxStale: reader.duration('discovery_max_stale'),
+    /** Whether a client agent serves blocking queries from live views. */
     useStreamingBackend: reader.flag('use_streaming_backend'),
     rpcMaxConnsPerClient: reader.number('limits.rpc_max_conns_per_client'),
+    /** Initial autopilot configuration. Afterwards the one in the store applies. */
     autopilot: resolveAutopilot(reader),
   }
 }
 
 /** Resolves the rate limit for view updates. */
-export function resolveCache(reader: SettingsReader): Settings['cache'] {
+export function resolveCache(reader: SettingsReader) {
   const positive = (key: string): number => {
     const value = reader.number(key)
     const byDefault = Number(nodeAt(key.split('.'))?.default)

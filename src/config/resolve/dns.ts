@@ -3,16 +3,16 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { isServeCritical, serveCriticalValues, type ServeCritical } from '../../model/catalog/serve-critical.js'
 import { quote } from '../read/key-diagnostic.js'
 import { unusableValue } from '../read/unusable-value.js'
-import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
 import type { SettingsReader } from './settings-reader.js'
 import { reportDnsName } from './dns-service-keys.js'
+import type { Locality } from '../../model/catalog/locality.js'
 
 export function resolveDns(
   reader: SettingsReader,
-  { locality, domain }: Pick<Settings, 'locality' | 'domain'>,
-): Settings['dns'] {
+  { locality, domain }: { readonly locality: Locality; readonly domain: string },
+) {
   const key = (name: string): string => `dns_config.${name}`
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(
     ([name, text]) => [name, reader.parsed(key(`service_ttl.${name}`), text)] as const,
@@ -29,7 +29,9 @@ export function resolveDns(
   }
   const truncate = reader.written(key('enable_truncate'))
   const minTtl = reader.written(key('soa.min_ttl'))
-  const prefer = perService('prefer', value => (value === 'node' || value === 'zone' ? value : 'off'))
+  const prefer = perService<'node' | 'zone' | 'off'>('prefer', value =>
+    value === 'node' || value === 'zone' ? value : 'off',
+  )
   if (Object.values(prefer).includes('zone') && locality.region === '')
     reader.report(key('prefer'), {
       severity: 'warning',
@@ -41,27 +43,32 @@ export function resolveDns(
     allowStale: reader.flag(key('allow_stale')),
     maxStale: reader.duration(key('max_stale')),
     nodeTtl: reader.duration(key('node_ttl')),
+    /** By exact name, `prefix*` or `*`. */
     serviceTtl: Object.fromEntries(serviceTtl),
+    /** These four have keys like those of `serviceTtl`, in lowercase. */
     prefer,
     preferMinInstances: perService('prefer_min_instances', Number),
     serveCritical: perService('serve_critical', (value, name) => serveCriticalOf(reader, name, value)),
     weighted: perService('weighted', value => value === true),
     onlyPassing: reader.flag(key('only_passing')),
+    /** If unset, the DNS server's default truncation rules apply. */
     enableTruncate: typeof truncate === 'boolean' ? truncate : undefined,
     udpAnswerLimit: reader.number(key('udp_answer_limit')),
+    /** Bytes, 512 to 65535. */
     udpAnswerSize: reader.number(key('udp_answer_size')),
     aRecordLimit: reader.number(key('a_record_limit')),
     disableCompression: reader.flag(key('disable_compression')),
     recursorTimeout: reader.duration(key('recursor_timeout')),
     recursorStrategy: reader.text(key('recursor_strategy')) === 'random' ? 'random' : 'sequential',
     enableAdditionalNodeMetaTxt: reader.flag(key('enable_additional_node_meta_txt')),
+    /** In seconds. If `minTtl` is unset, the DNS server chooses it based on the client. */
     soa: {
       refresh: reader.number(key('soa.refresh')),
       retry: reader.number(key('soa.retry')),
       expire: reader.number(key('soa.expire')),
       minTtl: typeof minTtl === 'number' ? minTtl : undefined,
     },
-  }
+  } as const
 }
 
 function serveCriticalOf(reader: SettingsReader, name: string, value: unknown): ServeCritical {

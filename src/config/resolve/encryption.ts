@@ -1,19 +1,18 @@
 import { MusterError } from '../../lib/errors.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
 /** Resolves the settings with which agents authenticate each other. */
-export function resolveEncryption(
-  reader: SettingsReader,
-  mode: Pick<Settings, 'server' | 'hasNoRole'>,
-): Settings['encryption'] {
+export function resolveEncryption(reader: SettingsReader, mode: Pick<Mode, 'server' | 'hasNoRole'>) {
   const encrypt = reader.text('encrypt')
   if (encrypt !== '') checkKey(reader, encrypt, mode)
   return {
+    /** A secret key or join key. If '', RPCs between agents are plaintext. */
     encrypt,
     encryptVerifyIncoming: reader.flag('encrypt_verify_incoming'),
     encryptVerifyOutgoing: reader.flag('encrypt_verify_outgoing'),
+    /** Keep keys in memory only. */
     disableKeyringFile: reader.flag('disable_keyring_file'),
   }
 }

@@ -1,7 +1,6 @@
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { merge, type Merged } from '../combine/merge.js'
-import type { Settings } from '../settings.js'
 import { isHostPort } from './cluster.js'
 import type { InterfaceAddress } from './interface-address.js'
 import type { AgentHistory } from './mode.js'
@@ -26,7 +25,7 @@ export function applyEnrollment(
   merged: Merged,
   reader: SettingsReader,
   context: EnrollmentContext,
-): { readonly merged: Merged; readonly state: Settings['enrollment']; readonly node?: string } {
+): { readonly merged: Merged; readonly state: 'none' | 'pending' | 'done'; readonly node?: string } {
   const { history } = context
   const hasFile = reader.text('join_token_file') !== ''
   const enrollment = ownEnrollment(reader, context)

@@ -1,5 +1,4 @@
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import { isHostPort } from './cluster.js'
 import type { SettingsReader } from './settings-reader.js'
 
@@ -10,7 +9,7 @@ const externalKeys = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
 /** Keys that apply only to the etcd that the agent runs itself. */
 const managedKeys = ['program', 'quota']
 
-export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
+export function resolveEtcd(reader: SettingsReader) {
   const endpoints = reader.list(key('endpoints'))
   const text = (name: string): string => reader.text(key(name))
   endpoints.forEach((endpoint, i) => {
@@ -32,14 +31,18 @@ export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
       hint: 'omit it to use the default, "etcd"',
     })
   return {
+    /** `http(s)://host:port`; empty unless `engine` is `external`. */
     endpoints,
+    /** Prepended to every key, so that several clusters can share one etcd. */
     prefix: text('prefix'),
     caFile: text('ca_file'),
     certFile: text('cert_file'),
     keyFile: text('key_file'),
     user: text('user'),
     password: typeof reader.written(key('password')) === 'string' ? String(reader.written(key('password'))) : '',
+    /** The etcd executable that a server runs. A bare name is looked up on PATH. */
     program: text('program'),
+    /** The size of the agent's own etcd at which applications' writes are rejected, in bytes. */
     quotaBytes: reader.number(key('quota')),
   }
 }

@@ -1,14 +1,16 @@
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
 import { unusableValue } from '../read/unusable-value.js'
-import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
 import type { SettingsReader } from './settings-reader.js'
+import { type Mode, isSingleServer } from '../mode.js'
+
+type ApiAddresses = Readonly<Record<'http' | 'https', readonly string[]>>
 
 /** Used when `max_header_bytes` is 0. */
 const defaultHeaderBytes = 1 << 20
 
-export function resolveHttp(reader: SettingsReader): Settings['http'] {
+export function resolveHttp(reader: SettingsReader) {
   reader.list('http_config.block_endpoints').forEach((path, i) => {
     if (!path.startsWith('/')) {
       const meant = /^(?:https?:\/\/[^/]+\/)?((?:v1|ui|debug|metrics)(?:\/[\w-]+){0,8}\/?)\*?$/.exec(path)?.[1]
@@ -29,11 +31,14 @@ export function resolveHttp(reader: SettingsReader): Settings['http'] {
   }
   return {
     blockEndpoints: reader.list('http_config.block_endpoints'),
+    /** CIDRs; empty allows all. */
     allowWriteHttpFrom: networks(reader, 'http_config.allow_write_http_from'),
     responseHeaders: reader.map('http_config.response_headers'),
+    /** Lowercase host names that browsers may use. A leading dot matches all subdomains. */
     allowedHosts: resolveHosts(reader),
     maxHeaderBytes:
       Math.min(reader.number('http_config.max_header_bytes'), Number.MAX_SAFE_INTEGER) || defaultHeaderBytes,
+    /** For each of the timeouts, 0 means none. */
     readHeaderTimeout: reader.duration('http_config.read_header_timeout'),
     readTimeout: reader.duration('http_config.read_timeout'),
     writeTimeout: resolveWriteTimeout(reader),
@@ -76,7 +81,7 @@ function resolveHosts(reader: SettingsReader): readonly string[] {
  * Resolves the web UI settings. By default it is enabled only on a single server whose HTTP API is local, so that
  * someone trying muster finds it and nothing is exposed to others.
  */
-export function resolveUi(reader: SettingsReader, settings: Pick<Settings, 'engine' | 'addresses'>): Settings['ui'] {
+export function resolveUi(reader: SettingsReader, mode: Mode, addresses: ApiAddresses) {
   const path = reader.text('ui_config.content_path')
   const contentPath = `/${path.replace(/^\/+|\/+$/g, '')}/`
   if (!/^(?:\/[A-Za-z0-9_-]+)+\/$/.test(contentPath) || contentPath.startsWith('/v1/')) {
@@ -88,19 +93,19 @@ export function resolveUi(reader: SettingsReader, settings: Pick<Settings, 'engi
   }
   const enabled = reader.written('ui_config.enabled')
   return {
-    enabled: typeof enabled === 'boolean' ? enabled : isSingleServer(settings) && isPrivate(settings.addresses),
+    enabled: typeof enabled === 'boolean' ? enabled : isSingleServer(mode) && isPrivate(addresses),
     contentPath,
     dir: reader.text('ui_config.dir'),
   }
 }
 
 /** Whether the HTTP API is reachable only from this machine. */
-const isPrivate = ({ http, https }: Settings['addresses']): boolean =>
+const isPrivate = ({ http, https }: ApiAddresses): boolean =>
   [...http, ...https].every(address => address.startsWith('unix://') || address === '::1' || address.startsWith('127.'))
 
 const limitModes = ['disabled', 'permissive', 'enforcing'] as const
 
-export function resolveRequestLimits(reader: SettingsReader): Settings['limits']['requestLimits'] {
+export function resolveRequestLimits(reader: SettingsReader) {
   const key = (name: string): string => `limits.request_limits.${name}`
   const written = reader.text(key('mode'))
   const mode = limitModes.find(known => known === written)

@@ -5,39 +5,27 @@ import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 import { invalidLocality, validLocality } from '../read/locality.js'
-
-type Identity = Pick<
-  Settings,
-  | 'datacenter'
-  | 'primaryDatacenter'
-  | 'nodeName'
-  | 'nodeId'
-  | 'disableHostNodeId'
-  | 'nodeMeta'
-  | 'consulVersion'
-  | 'version'
-  | 'locality'
-  | 'domain'
-  | 'altDomain'
->
+import type { Locality } from '../../model/catalog/locality.js'
 
 /** Resolves this node's datacenter, name, ID, metadata and DNS domains. */
-export function resolveIdentity(reader: SettingsReader, hostname: string): Identity {
+export function resolveIdentity(reader: SettingsReader, hostname: string) {
   const datacenter = datacenterName(reader, 'datacenter')
   return {
     datacenter,
     primaryDatacenter: datacenterName(reader, 'primary_datacenter') || datacenter,
     nodeName: nodeName(reader, hostname),
+    /** '' means use the ID in the data directory, or generate one. */
     nodeId: nodeId(reader),
     disableHostNodeId: reader.flag('disable_host_node_id'),
     nodeMeta: nodeMeta(reader),
     consulVersion: consulVersionName(reader.text('consul_version')),
     version: reader.text('version'),
+    /** Both strings are empty if none is configured. */
     locality: locality(reader),
     domain: domain(reader, 'domain'),
+    /** '' for none. Domains are lowercase, without a trailing dot. */
     altDomain: altDomain(reader, datacenter),
   }
 }
@@ -99,7 +87,7 @@ function nodeId(reader: SettingsReader): string {
   return id
 }
 
-function locality(reader: SettingsReader): Settings['locality'] {
+function locality(reader: SettingsReader): Locality {
   const written = reader.written('locality')
   const problem = invalidLocality(written)
   if (problem !== undefined) reader.report('locality', problem)
@@ -110,7 +98,7 @@ const metaPairs = 64
 const metaKeyLength = 128
 const metaValueLength = 512
 
-function nodeMeta(reader: SettingsReader): Settings['nodeMeta'] {
+function nodeMeta(reader: SettingsReader): Readonly<Record<string, string>> {
   const meta = reader.map('node_meta')
   const pairs = Object.entries(meta)
   if (pairs.length > metaPairs)
@@ -167,7 +155,7 @@ function altDomain(reader: SettingsReader, datacenter: string): string {
   return name
 }
 
-const levels: Readonly<Record<string, Settings['log']['level']>> = {
+const levels: Readonly<Record<string, 'trace' | 'debug' | 'info' | 'warn' | 'error'>> = {
   TRACE: 'trace',
   DEBUG: 'debug',
   INFO: 'info',
@@ -177,7 +165,7 @@ const levels: Readonly<Record<string, Settings['log']['level']>> = {
   ERROR: 'error',
 }
 
-export function resolveLog(reader: SettingsReader): Settings['log'] {
+export function resolveLog(reader: SettingsReader) {
   const text = reader.text('log_level').toUpperCase()
   const level = levels[text]
   if (level === undefined) {
@@ -191,6 +179,7 @@ export function resolveLog(reader: SettingsReader): Settings['log'] {
   return {
     level: level ?? 'info',
     json: reader.flag('log_json'),
+    /** '' for none. */
     file: reader.text('log_file'),
     rotateBytes: reader.number('log_rotate_bytes'),
     rotateDuration: reader.duration('log_rotate_duration'),

@@ -2,8 +2,9 @@ import { isIPv6 } from 'node:net'
 import { hostPort } from '../../lib/net/host-port.js'
 import { supports } from '../../lib/platform/index.js'
 import { quote } from '../read/key-diagnostic.js'
-import { isSingleServer, type Settings } from '../settings.js'
+import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import { isSingleServer } from '../mode.js'
 
 /** The size of `sun_path` on Linux, without its terminator. */
 const maxSocketPathBytes = 107

@@ -1,8 +1,8 @@
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
-export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {
+export function resolveMirror(reader: SettingsReader, { server }: Pick<Mode, 'server'>) {
   const address = reader.text('mirror.address')
   if (address !== '' && !isApiAddress(address))
     reader.report('mirror.address', {
@@ -27,6 +27,7 @@ export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings,
     address: address.replace(/\/$/, ''),
     token: reader.text('mirror.token'),
     caFile: reader.text('mirror.ca_file'),
+    /** Prefixes of the keys to mirror; '' matches all. */
     kvPrefixes: reader.list('mirror.kv_prefixes'),
     kvExclude: reader.list('mirror.kv_exclude'),
     export: reader.flag('mirror.export'),

@@ -1,8 +1,8 @@
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { AddressChoice } from './interface-address.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
 /** The agent's previous state, according to its data directory. */
 export interface AgentHistory {
@@ -29,8 +29,6 @@ export interface ModeContext {
   /** Until it has enrolled, a server has no key, and waits as a client agent. */
   readonly isPending?: boolean
 }
-
-type Mode = Pick<Settings, 'server' | 'engine' | 'hasNoRole' | 'bootstrap' | 'bootstrapExpect'>
 
 const single: Mode = { server: true, engine: 'lmdb', hasNoRole: false, bootstrap: true, bootstrapExpect: 1 }
 const client: Mode = { server: false, engine: 'none', hasNoRole: false, bootstrap: false, bootstrapExpect: 0 }

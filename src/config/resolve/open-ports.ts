@@ -2,8 +2,10 @@
 
 import { hostPort } from '../../lib/net/host-port.js'
 import { isLoopback } from '../../lib/net/listen.js'
-import { deniesByDefault, hasConsent, isSingleServer, type Settings } from '../settings.js'
+import { deniesByDefault, type Settings } from '../settings.js'
 import type { Diagnostic, Origin } from '../types.js'
+import { hasClusterConsent, verifiesAgents } from './cluster-consent.js'
+import { hasConsent, isSingleServer } from '../mode.js'
 
 export const insecurePortCode = 'insecure-port'
 
@@ -17,18 +19,6 @@ interface UnprotectedPort {
   /** Whether the operator has agreed to it. */
   readonly hasConsent: boolean
 }
-
-type ClusterSecurity = Pick<Settings, 'insecure' | 'dev' | 'encryption' | 'tls'>
-
-const hasClusterConsent = (settings: ClusterSecurity): boolean =>
-  hasConsent(settings) || !settings.encryption.encryptVerifyIncoming
-
-const verifiesAgents = ({ encryption, tls }: ClusterSecurity, hasKey: boolean): boolean =>
-  (hasKey && encryption.encryptVerifyIncoming) || tls.internalRpc.verifyIncoming
-
-/** Whether the LAN and WAN ports may listen beyond loopback. */
-export const mayOpenClusterPorts = (settings: ClusterSecurity, hasKey: boolean): boolean =>
-  verifiesAgents(settings, hasKey) || hasClusterConsent(settings)
 
 /**
  * Returns the ports beyond loopback that admit a caller without a credential. DNS is exempt, since answering anyone is

@@ -1,11 +1,11 @@
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
 /**
  * Resolves listener ports. Any negative port becomes -1 (disabled), and 0 means any free port. gRPC is for the service
  * mesh and always disabled.
  */
-export function resolvePorts(reader: SettingsReader): Settings['ports'] {
+export function resolvePorts(reader: SettingsReader) {
   for (const key of ['ports.dns', 'ports.http', 'ports.https'])
     if (reader.written(key) === 0 && reader.locationOf(key) !== undefined)
       reader.report(key, {
@@ -29,7 +29,7 @@ export function resolvePorts(reader: SettingsReader): Settings['ports'] {
 /** A clustered agent needs its cluster port, and a server that runs its own etcd also needs its Raft port. */
 export function checkRequiredPorts(
   reader: SettingsReader,
-  { engine, ports }: Pick<Settings, 'engine' | 'ports'>,
+  { engine, ports }: Pick<Mode, 'engine'> & { readonly ports: ReturnType<typeof resolvePorts> },
 ): void {
   const reject = (key: string, target: string): void => {
     reader.report(key, {

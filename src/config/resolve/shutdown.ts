@@ -1,12 +1,9 @@
 import { maxAbsenceMs } from '../../model/catalog/health.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import type { Mode } from '../mode.js'
 
 /** Resolves what happens to the node when a signal stops its agent. */
-export function resolveShutdown(
-  reader: SettingsReader,
-  { server, hasNoRole }: Pick<Settings, 'server' | 'hasNoRole'>,
-): Pick<Settings, 'leaveOnTerminate' | 'skipLeaveOnInterrupt' | 'restartGrace' | 'leaveAfterRestartGrace'> {
+export function resolveShutdown(reader: SettingsReader, { server, hasNoRole }: Pick<Mode, 'server' | 'hasNoRole'>) {
   const restartGrace = reader.duration('restart_grace')
   if (restartGrace > maxAbsenceMs)
     reader.report('restart_grace', {

@@ -1,13 +1,12 @@
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 import { milliseconds, parseDuration } from '../../lib/time/duration.js'
 
 const minIntervalMs = 60_000
 
-type AgentKind = Pick<Settings, 'server' | 'dev'>
+type AgentKind = Readonly<Record<'server' | 'dev', boolean>>
 
-export function resolveSnapshots(reader: SettingsReader, kind: AgentKind): Settings['snapshots'] {
+export function resolveSnapshots(reader: SettingsReader, kind: AgentKind) {
   const written = reader.text('snapshots.interval')
   const interval = parseDuration(written) ?? milliseconds(0)
   if (interval < minIntervalMs)

@@ -1,10 +1,9 @@
 import { dockerHostForms, parseDockerHost } from '../../lib/docker/endpoint.js'
 import { platform } from '../../lib/platform/index.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
-export function resolveSources(reader: SettingsReader): Settings['sources'] {
+export function resolveSources(reader: SettingsReader) {
   const host = reader.text('sources.docker.host')
   if (host !== '' && parseDockerHost(host) === undefined)
     reader.report('sources.docker.host', {
@@ -15,6 +14,7 @@ export function resolveSources(reader: SettingsReader): Settings['sources'] {
   return {
     docker: {
       enabled: reader.written('sources.docker') !== undefined && reader.written('sources.docker.enabled') !== false,
+      /** '' means DOCKER_HOST, or else the standard socket. */
       host,
       registerAll: reader.flag('sources.docker.register_all'),
       internal: reader.flag('sources.docker.internal'),

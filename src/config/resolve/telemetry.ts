@@ -1,12 +1,11 @@
 import { parseHostPort } from '../../lib/net/host-port.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
 /** Default port of StatsD and DogStatsD servers. */
 export const statsdPort = 8125
 
-export function resolveTelemetry(reader: SettingsReader): Settings['telemetry'] {
+export function resolveTelemetry(reader: SettingsReader) {
   const address = (key: string): string => {
     const written = reader.text(key)
     if (written === '' || parseHostPort(written, statsdPort) !== undefined) return written
@@ -37,6 +36,7 @@ export function resolveTelemetry(reader: SettingsReader): Settings['telemetry'] 
   return {
     metricsPrefix,
     disableHostname: reader.flag('telemetry.disable_hostname'),
+    /** `host:port` of the metrics sink; '' for none. */
     statsdAddress: address('telemetry.statsd_address'),
     dogstatsdAddr: address('telemetry.dogstatsd_addr'),
     dogstatsdTags: reader.list('telemetry.dogstatsd_tags'),

@@ -3,16 +3,18 @@ import {
   tlsVersions,
   type TlsSettings,
   type TlsVersion,
+  type AgentTls,
+  type ListenerTls,
 } from '../../lib/net/certificates/tls-settings.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
 /** Resolves the TLS settings for the HTTPS API, RPC between agents, and checks. */
-export function resolveTls(reader: SettingsReader, nodeName: string): Settings['tls'] {
+export function resolveTls(reader: SettingsReader, nodeName: string) {
   const verifyServerHostname = reader.flag(effectiveKey(reader, 'internal_rpc', 'verify_server_hostname'))
   const settings = {
     https: { ...resolveListener(reader, 'https'), verifyIncoming: verifiesIncoming(reader, 'https') },
+    /** For RPC between agents. Checks use its files if {@link enableAgentTlsForChecks} is set. */
     internalRpc: {
       ...resolveListener(reader, 'internal_rpc'),
       verifyIncoming: verifiesIncoming(reader, 'internal_rpc'),
@@ -21,6 +23,7 @@ export function resolveTls(reader: SettingsReader, nodeName: string): Settings['
     },
     enableAgentTlsForChecks:
       reader.written('tls.enable_agent_tls_for_checks') === true || reader.flag('enable_agent_tls_for_checks'),
+    /** The default name that those checks expect in a certificate. */
     serverName: reader.text('tls.server_name') || reader.text('server_name') || nodeName,
   }
   const { https } = settings
@@ -112,7 +115,7 @@ function rejectCurves(reader: SettingsReader): void {
 /** Verifying peers requires a CA, and verifying incoming connections also requires the agent's own certificate. */
 function checkVerification(
   reader: SettingsReader,
-  { https, internalRpc }: Pick<Settings['tls'], 'https' | 'internalRpc'>,
+  { https, internalRpc }: { readonly https: ListenerTls; readonly internalRpc: AgentTls },
 ): void {
   const rejectedKeys = new Set<string>()
   const reject = (listener: Listener, names: readonly string[], message: string, hint: string): void => {
