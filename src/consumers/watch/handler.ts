@@ -103,11 +103,11 @@ async function requestWithRedirects(
       headers: hop.headers,
       body: hop.body === '' ? undefined : hop.body,
       tls: { rejectUnauthorized: !tlsSkipVerify },
-      connection: { pipelining: 0, maxHeaderSize: 1 << 20 },
+      maxHeaderSize: 1 << 20,
       maxBytes: maxResponseBytes,
       signal,
     })
-    // undici returns a list for a repeated header.
+    // A repeated header is a list.
     const location = typeof headers.location === 'string' ? headers.location : undefined
     const next = left === 0 ? undefined : afterRedirect(hop, status, location)
     if (next === undefined) return { status, text: new TextDecoder().decode(body) }
@@ -128,7 +128,7 @@ function headersOf(
     ['x-consul-index', index],
   ])
   const { username, password } = target(url).url
-  // Consul's client turns URL credentials into basic auth; undici does not.
+  // Consul's client turns URL credentials into basic auth.
   if (username !== '')
     headers.set(
       'authorization',

@@ -6,7 +6,7 @@ import {
   type IncomingMessage,
   type RequestOptions,
 } from 'node:http'
-import { finished, Readable } from 'node:stream'
+import { finished, Readable, type Duplex } from 'node:stream'
 import { dial, type DialTarget } from '../net/dial.js'
 import { SocketStream } from './socket-stream.js'
 
@@ -72,6 +72,12 @@ export type RequestBody = string | Buffer | Readable
 export const responseTo = (sent: ClientRequest, body?: RequestBody): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     sent.on('response', resolve).on('error', reject)
+    // Node reports no error if the server switches to another protocol.
+    for (const event of ['upgrade', 'connect'])
+      sent.on(event, (_: IncomingMessage, socket: Duplex) => {
+        socket.destroy()
+        reject(new Error('bad upgrade'))
+      })
     if (body instanceof Readable) {
       // An unfinished request would hold its connection, also if the body was destroyed without an error.
       finished(body, error => error && sent.destroy(error))

@@ -1,4 +1,4 @@
-// Node.js and undici represent each byte of a header as one character. Like Go, muster sends and expects UTF-8.
+// Node.js represents each byte of a header as one character. Like Go, muster sends and expects UTF-8.
 
 /** Returns the header value that puts the UTF-8 form of a string on the wire. */
 export const encodeHeader = (text: string): string => Buffer.from(text).toString('latin1')

@@ -1,12 +1,16 @@
-import type { IncomingHttpHeaders } from 'node:http'
-import type { Agent } from 'undici'
+import { isIP } from 'node:net'
 import { readAtMost } from '../data/read-at-most.js'
-import type { DialTls } from '../net/dial.js'
+import { type DialTls, dial } from '../net/dial.js'
 import { systemTrust } from '../net/certificates/system-cas.js'
+import { bareHost, portOf } from './http-url.js'
+import { type HostPort, hostPort } from '../net/host-port.js'
+import { dialRequest, responseTo } from './dial-request.js'
+import { mapValues } from '../data/map-values.js'
 
 interface UrlRequest {
   readonly method: string
-  readonly headers: IncomingHttpHeaders
+  /** The names are lowercase. */
+  readonly headers: Readonly<Record<string, string | string[]>>
   readonly body?: string | undefined
   /** Applies to https URLs. Without `ca`, the system's CAs are trusted. */
   readonly tls: DialTls
@@ -14,29 +18,75 @@ interface UrlRequest {
   readonly maxBytes: number
   /** Carries the deadline, usually from `withTimeout`. */
   readonly signal: AbortSignal
-  readonly connection?: Pick<Agent.Options, 'pipelining' | 'maxHeaderSize'>
+  readonly maxHeaderSize?: number
 }
 
 interface UrlResponse {
   readonly status: number
-  readonly headers: IncomingHttpHeaders
+  /** A header that is repeated is a list. */
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly body: Buffer
 }
 
+const connectTimeoutMs = 10_000
+/** The idle time of a connection before TCP probes its peer. */
+const keepAliveMs = 60_000
+
 /** Sends one request on a new connection, and resolves to the response with any status. Follows no redirect. */
 export async function requestUrl(
-  url: string | URL,
-  { body, tls, maxBytes, connection, ...options }: UrlRequest,
+  address: string | URL,
+  { body, tls, maxBytes, ...options }: UrlRequest,
 ): Promise<UrlResponse> {
-  // Loaded lazily, because it takes several megabytes and most agents send no such request.
-  const { Agent, connector, request } = await import('./http-client.js')
-  const usesSystemCas = tls.ca === undefined && new URL(url).protocol === 'https:'
-  const secure = usesSystemCas ? { ...tls, secureContext: systemTrust() } : tls
-  const dispatcher = new Agent({ connect: connector(secure), ...connection })
+  const url = new URL(address)
+  if (!/^https?:$/.test(url.protocol))
+    throw new Error('Invalid URL protocol: the URL must start with `http:` or `https:`.')
+  // With a string, Node would encode the headers as UTF-8 a second time.
+  const content = body === undefined ? undefined : Buffer.from(body)
+  // Node would omit the length for a GET with a body.
+  const headers = { host: url.host, ...options.headers, ...(content && { 'content-length': content.length }) }
+  const secure = url.protocol === 'https:' ? tlsOptions(tls, String(headers.host)) : undefined
+  const target = { host: bareHost(url), port: portOf({ url }), tls: secure, timeoutMs: connectTimeoutMs }
+  const sent = dialRequest(target, { ...options, headers, path: url.pathname + url.search }, dialInTime(target))
   try {
-    const response = await request(url, { ...options, body: body ?? null, dispatcher })
-    return { status: response.statusCode, headers: response.headers, body: await readAtMost(response.body, maxBytes) }
+    const response = await responseTo(sent, content)
+    return {
+      status: response.statusCode ?? 0,
+      headers: mapValues(response.headersDistinct, values => (values?.length === 1 ? values[0] : values)),
+      body: await readAtMost(response, maxBytes),
+    }
+  } catch (error) {
+    options.signal.throwIfAborted()
+    throw error
   } finally {
-    await dispatcher.destroy()
+    sent.destroy()
   }
 }
+
+/** A name in the Host header is also the one to expect in the certificate. */
+function tlsOptions(tls: DialTls, hostHeader: string): DialTls {
+  const name = hostHeader.replace(/:\d*$/, '')
+  return {
+    serverName: name.startsWith('[') || isIP(name) !== 0 ? '' : name,
+    ALPNProtocols: ['http/1.1'],
+    ...tls,
+    ...(tls.ca === undefined && { secureContext: systemTrust() }),
+  }
+}
+
+const dialInTime =
+  ({ host, port }: HostPort): typeof dial =>
+  (target, done) => {
+    const timer = setTimeout(() => {
+      close()
+      const message = `no connection to ${hostPort(host, port)} within ${connectTimeoutMs} ms`
+      done(Object.assign(new Error(message), { code: 'ETIMEDOUT' }))
+    }, connectTimeoutMs).unref()
+    const close = dial(target, outcome => {
+      clearTimeout(timer)
+      done(outcome instanceof Error ? outcome : outcome.setKeepAlive(true, keepAliveMs))
+    })
+    return () => {
+      clearTimeout(timer)
+      close()
+    }
+  }

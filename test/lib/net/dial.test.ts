@@ -8,7 +8,6 @@ import { createSecureContext, createServer as createTlsServer, type TLSSocket } 
 import { Worker } from 'node:worker_threads'
 import t, { type Test } from 'tap'
 import { kinds } from '../../../src/checks/index.js'
-import { addressOf } from '../../../src/lib/http/connector.js'
 import { dialRequest, KeepAliveAgent } from '../../../src/lib/http/dial-request.js'
 import { dial, type DialTarget } from '../../../src/lib/net/dial.js'
 import type { ResolveHost } from '../../../src/lib/net/host-resolver.js'
@@ -20,6 +19,7 @@ import { listening } from '../../support/listening.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { needs } from '../../support/needs.js'
 import { readText } from '../../support/read-text.js'
+import { portOf } from '../../../src/lib/http/http-url.js'
 
 const dialed = (t: Test, target: DialTarget): Promise<Socket | Error> =>
   new Promise(resolve => {
@@ -170,7 +170,7 @@ t.test('HTTP, TCP, TLS, gRPC and H2 ping checks accept an IP address as tls_serv
 t.test('an explicit port 80 or 443 is not lost when an address is parsed as a URL', async t => {
   t.match(dialTargetOf('https://etcd.test:443', undefined), { host: 'etcd.test', port: 443 })
   t.match(dialTargetOf('http://[fd00::1]:80', undefined), { host: 'fd00::1', port: 80 })
-  t.strictSame(addressOf({ hostname: 'a', port: '', protocol: 'http:' }), { host: 'a', port: 80 })
+  t.strictSame(portOf({ url: new URL('http://a:80') }), 80)
   const host = await loopbackAddress()
   // Either this server has the port, or the user may not listen on it.
   const server = createServer().listen(80, host)
