@@ -1,12 +1,14 @@
-import {
-  extendHistory,
-  orphanObject,
-  publishDigest,
-  unlessDigestsChange,
-  withdrawDigest,
-  type CatalogReads,
-} from '../catalog/index.js'
-import { errorMessage, MusterError } from '../lib/errors.js'
+/*
+ * Invariant: an object is deleted only if no server may still declare it, and files that another server has replaced
+ * never undo the newer ones. Where that is in doubt, the object stays and the doubt is reported.
+ *
+ * A round publishes the digest of this server's files, finds their `FilesState` among all digests, and gives the
+ * changes which that state permits to `change-writer.ts`. ACL objects are the exception: the leader's files apply at
+ * once, whatever the other servers declare.
+ */
+
+import { extendHistory, orphanObject, publishDigest, withdrawDigest, type CatalogReads } from '../catalog/index.js'
+import { errorMessage, MusterError, errorCode } from '../lib/errors.js'
 import { typesOf, type DeclaredSection, type DeclaredType } from '../model/catalog/declared.js'
 import { agreementOf, dissentOf, permittedChanges, serverFiles, type Agreement } from './agreement.js'
 import { ConflictTracker, type LastingConflict } from './conflict-tracker.js'
@@ -18,13 +20,11 @@ import { QuietPeriod } from './quiet-period.js'
 import { ReconcilerLog } from './reconciler-log.js'
 import { RoundLoop } from './round-loop.js'
 import { planChanges, together } from './transactions.js'
-import { declaredCause } from './cause.js'
+import { ChangeWriter, type Work } from './change-writer.js'
 
 /** How long objects stay read-only when no server declares their kind, as after a restore into another cluster. */
 const releaseAfterMs = 10_000
-/** How long a server waits for the one that writes before it reports that and becomes ready anyway. */
-const writerTimeoutMs = 30_000
-const retryMs = { store: 1000, rejected: 5000 } as const
+const retryStoreMs = 1000
 
 export interface ReconcilerDeps extends KindDeps {
   readonly isLeader: () => boolean
@@ -34,11 +34,26 @@ export interface ReconcilerDeps extends KindDeps {
   readonly filesOf: (section: DeclaredSection) => DeclaringFiles | undefined
 }
 
-/** Changes in stages, and whether this server is the one that writes them. */
-interface Work {
-  readonly stages: readonly (readonly Change[])[]
-  readonly dissent?: Dissent | undefined
-  readonly isWriter: (agreement: Agreement) => boolean
+/** What a round does, and the history hashes of the objects that leave the files. */
+type RoundWork = Work & { readonly retiring: readonly bigint[] }
+
+/**
+ * How this server's files relate to those of the others. It decides what a round may do.
+ *
+ * - `undeclared`: no server declares anything, but the files may only be missing. The objects stay, and become ordinary
+ *   ones after a while.
+ * - `outdated`: another server has received other files more recently. This server changes nothing.
+ * - `disputed`: this server has the newest files, but another one lacks them. Nothing is deleted.
+ * - `agreed`: all servers have these files. The whole difference is applied.
+ */
+type FilesState = 'undeclared' | 'outdated' | 'disputed' | 'agreed'
+
+function filesState(agreement: Agreement, hasDeclared: boolean): FilesState {
+  const { isUndeclared, isNewest, conflicting, abstaining } = agreement
+  // A server that has never declared anything may just lack its files.
+  if (isUndeclared && (!hasDeclared || abstaining.length > 0)) return 'undeclared'
+  if (!isNewest) return 'outdated'
+  return conflicting.length + abstaining.length > 0 ? 'disputed' : 'agreed'
 }
 
 /**
@@ -52,18 +67,18 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps
   readonly #conflicts: ConflictTracker
   readonly #log: ReconcilerLog
+  readonly #writer: ChangeWriter
   #orphans = noOrphans
-  #hasSettled = false
+  /** `settled` from the first round on that has left nothing to do. */
+  #phase: 'starting' | 'settled' = 'starting'
   /** Whether the last round has found objects that the files no longer declare. */
   #hasRetiring = false
-  #rejected: readonly Failure[] = []
-  #held: readonly Failure[] = []
   /** Whether, at any time since this process started, its files were free of conflicts or the cluster was new. */
   #isConfirmed = false
-  #undeclaredSince: number | undefined
-  #unwrittenSince: number | undefined
   /** Whether this server's files have declared objects that may still be in the catalog. */
   #hasDeclared = false
+  /** Since when the files have been `undeclared` while objects remain, in monotonic milliseconds. */
+  #undeclaredSince: number | undefined
 
   constructor(createKind: (deps: KindDeps) => DeclaredKind, deps: ReconcilerDeps) {
     const { catalog, clock, log } = deps
@@ -87,11 +102,12 @@ export class Reconciler {
     this.quiet = new QuietPeriod(clock)
     this.#conflicts = new ConflictTracker(this.kind, deps, this.loop)
     this.#log = new ReconcilerLog(this.kind, log, clock)
+    this.#writer = new ChangeWriter(this.kind.section, deps, this.loop, this.#log)
   }
 
   /** Whether the declarations have been written at least once, apart from those that could not be written. */
   get hasSettled(): boolean {
-    return this.#hasSettled
+    return this.#phase === 'settled'
   }
 
   /** Whether the current declarations are written, apart from the {@link failures}, and no deletion waits. */
@@ -100,7 +116,7 @@ export class Reconciler {
   }
 
   get failures(): readonly Failure[] {
-    return [...(this.kind.failures?.() ?? []), ...this.#rejected, ...this.#held]
+    return [...(this.kind.failures?.() ?? []), ...this.#writer.rejected, ...this.#writer.held]
   }
 
   /** The objects that are in force although no server declares them any more. */
@@ -116,14 +132,14 @@ export class Reconciler {
   async #tryRound(): Promise<boolean> {
     try {
       const isComplete = await this.#round()
-      this.#hasSettled ||= isComplete
+      if (isComplete) this.#phase = 'settled'
       return isComplete
     } catch (error) {
-      this.loop.repeatIn(retryMs.store)
-      if (!hasCode(error, /_CLOSED$/)) this.#log.retrying(errorMessage(error))
+      this.loop.repeatIn(retryStoreMs)
+      if (errorCode(error)?.endsWith('_CLOSED') !== true) this.#log.retrying(errorMessage(error))
       return false
     } finally {
-      this.#log.failures([...(this.kind.failures?.() ?? []), ...this.#rejected])
+      this.#log.failures([...(this.kind.failures?.() ?? []), ...this.#writer.rejected])
     }
   }
 
@@ -155,7 +171,7 @@ export class Reconciler {
     const stages = isLeader() ? kind.difference(dissent) : []
     await this.#remember(kind.permissions?.() ?? [])
     // The digest is published last. A full store would reject that write, but it still accepts the deletions.
-    const isComplete = await this.#apply({ stages, dissent, isWriter: isLeader })
+    const isComplete = await this.#writer.apply({ stages, dissent, isWriter: isLeader })
     await this.#publish(digest)
     return isComplete
   }
@@ -166,19 +182,23 @@ export class Reconciler {
     const files = filesOf(this.kind.section)
     const published = catalog.digests.get(this.kind.section, server)?.digest
     this.#hasDeclared ||= digest !== '' || (published !== undefined && files?.provesRemoval === true)
+    const hasLostFiles =
+      files !== undefined && !this.#hasDeclared && published !== undefined && (published !== '' || files.lacksFiles)
     // An empty digest would let the other servers delete the objects of the files that this server has lost.
-    if (files !== undefined && !this.#hasDeclared && published !== undefined && (published !== '' || files.lacksFiles))
-      await catalog.execute(withdrawDigest(this.kind.section, server))
+    if (hasLostFiles) await catalog.execute(withdrawDigest(this.kind.section, server))
     const agreement = await this.#publish(digest)
+    // The files have changed meanwhile, which has requested another round.
     if (this.kind.digest() !== digest) return false
     const ofOthers = catalog.digests.all().filter(record => record.server !== server.toLowerCase())
     this.quiet.observe(digest, Math.max(0, ...ofOthers.map(({ modified }) => modified)))
     const started = clock.monotonic()
-    const work = this.#permitted(agreement, this.#dissent(digest))
+    const dissent = this.#dissent(digest)
+    const state = filesState(agreement, this.#hasDeclared)
+    const work = state === 'undeclared' ? this.#workOfUndeclared() : this.#workOfFiles(state, agreement, dissent)
     this.loop.charge(clock.monotonic() - started)
     this.#hasRetiring = work.retiring.length > 0
     await this.#remember(work.retiring)
-    return this.#apply(work)
+    return this.#writer.apply(work)
   }
 
   async #publish(digest: string): Promise<Agreement> {
@@ -186,9 +206,9 @@ export class Reconciler {
     const { section } = this.kind
     // Until the declarations have settled, even an unchanged digest is published. The command brings this server's copy
     // of the catalog up to date before the digests in it are compared.
-    if (digest !== (catalog.digests.get(section, server)?.digest ?? '') || (digest !== '' && !this.#hasSettled))
+    if (digest !== (catalog.digests.get(section, server)?.digest ?? '') || (digest !== '' && !this.hasSettled))
       await catalog.execute(publishDigest(section, server, digest))
-    const agreement = this.#agreement(catalog)
+    const agreement = agreementOf(serverFiles(catalog, section, server))
     const conflict = this.#conflicts.observe(agreement)
     if (conflict !== undefined) this.#log.conflict(conflict)
     return agreement
@@ -213,37 +233,35 @@ export class Reconciler {
     return dissent && { ...dissent, isUnconfirmed: !this.#isConfirmed }
   }
 
-  /** The changes that the writer may apply now, and the history hashes of the objects that leave the files. */
-  #permitted(agreement: Agreement, dissent: Dissent | undefined): Work & { readonly retiring: readonly bigint[] } {
+  #workOfUndeclared(): RoundWork {
     const { catalog, isLeader, isComplete, filesOf } = this.#deps
     const { section } = this.kind
-    const files = filesOf(section)
-    // A server that has never declared anything may just lack its files.
-    if (agreement.isUndeclared && (!this.#hasDeclared || agreement.abstaining.length > 0)) {
-      const releases = isComplete() ? this.#releases() : []
-      if (!hasObjects(catalog, section)) files?.forgetPrevious()
-      return {
-        stages: [releases],
-        retiring: releases.map(historyHash),
-        isWriter: ({ isUndeclared }) => isUndeclared && isLeader(),
-      }
+    const releases = isComplete() ? this.#releases() : []
+    if (!hasObjects(catalog, section)) filesOf(section)?.forgetPrevious()
+    return {
+      stages: [releases],
+      retiring: releases.map(historyHash),
+      isWriter: ({ isUndeclared }) => isUndeclared && isLeader(),
     }
+  }
+
+  /** The part of the difference between the files and the catalog that the writer may apply now. */
+  #workOfFiles(state: FilesState, agreement: Agreement, dissent: Dissent | undefined): RoundWork {
+    const { catalog, filesOf } = this.#deps
+    const { section } = this.kind
     this.#undeclaredSince = undefined
-    const stages = (agreement.isNewest ? this.kind.difference() : []).map(stage => permittedChanges(agreement, stage))
+    const stages = state === 'outdated' ? [] : this.kind.difference().map(stage => permittedChanges(agreement, stage))
     if (agreement.isUndeclared && stages.every(stage => stage.length === 0)) this.#hasDeclared = false
-    const retiring = stages.flat().flatMap(change => (change.op === 'delete' ? historyHash(change) : []))
-    const isAgreed = agreement.isNewest && agreement.conflicting.length + agreement.abstaining.length === 0
-    if (isAgreed && retiring.length === 0) files?.forgetPrevious()
+    const deletions = stages.flat().filter(({ op }) => op === 'delete')
+    const retiring = deletions.map(historyHash)
+    if (state === 'agreed' && retiring.length === 0) filesOf(section)?.forgetPrevious()
     const deadlineOf = this.quiet.deadlines(retiring)
     // After a requested reload, this server applies the deletions itself, because the writer would wait for its quiet
     // period. Changes that only record a location are left to the writer, whose files may have other paths.
     const replacesWriter = !agreement.isWriter && this.quiet.isReloaded && retiring.length > 0
     const guarded = (change: Change): Change | [] => {
-      if (change.op === 'record' && replacesWriter) return []
-      if (change.op !== 'delete') return holdIfRetired(change, section, catalog, dissent)
-      if (!this.loop.hasPassed(deadlineOf(historyHash(change)))) return []
-      if (!isComplete()) return { ...change, command: () => ({ rejection: incompleteFiles }) }
-      return files?.mayBeMissing(change.location) === true ? orphaning(change) : change
+      if (change.op === 'delete') return this.#guardedDeletion(change, deadlineOf(historyHash(change)))
+      return change.op === 'record' && replacesWriter ? [] : holdIfRetired(change, section, catalog, dissent)
     }
     return {
       stages: stages.map(stage => stage.flatMap(guarded)),
@@ -251,6 +269,17 @@ export class Reconciler {
       retiring,
       isWriter: ({ isWriter, isNewest }) => isWriter || (isNewest && replacesWriter),
     }
+  }
+
+  /**
+   * A deletion waits for the end of its quiet period. It is then rejected while a config file cannot be loaded, and
+   * leaves an orphan if the file of the object may only be missing.
+   */
+  #guardedDeletion(change: Change, deadline: number): Change | [] {
+    const { isComplete, filesOf } = this.#deps
+    if (!this.loop.hasPassed(deadline)) return []
+    if (!isComplete()) return { ...change, command: () => ({ rejection: incompleteFiles }) }
+    return filesOf(this.kind.section)?.mayBeMissing(change.location) === true ? orphaning(change) : change
   }
 
   /** Turns declared objects into ordinary ones, since nothing could ever change them otherwise. */
@@ -270,59 +299,6 @@ export class Reconciler {
     this.#log.releasing(changes.length)
     return this.loop.hasPassed(this.#undeclaredSince + releaseAfterMs) ? changes : []
   }
-
-  async #apply(work: Work): Promise<boolean> {
-    const { catalog, clock } = this.#deps
-    const isWriter = (state: CatalogReads): boolean => !this.loop.isClosed && work.isWriter(this.#agreement(state))
-    let rejected: readonly Failure[] = []
-    const unwritten: Change[] = []
-    const servers = work.dissent?.servers ?? []
-    this.#held = work.stages.flat().flatMap(change => (change.isHeld === true ? heldFailure(change, servers) : []))
-    if (this.#held.length > 0) this.#log.held(this.#held.length, servers)
-    for (const stage of work.stages) {
-      const planned = await planChanges(
-        stage.filter(({ isHeld }) => isHeld !== true),
-        catalog,
-      )
-      rejected = rejected.concat(planned.rejected.map(({ change, error }) => failureOf(change, error)))
-      for (const changes of planned.transactions) {
-        if (isWriter(catalog)) rejected = rejected.concat(await this.#write(changes, isWriter))
-        if (!isWriter(catalog)) unwritten.push(...changes.filter(({ op }) => op === 'create' || op === 'update'))
-      }
-    }
-    this.#unwrittenSince = unwritten.length === 0 ? undefined : (this.#unwrittenSince ?? clock.monotonic())
-    const isOverdue = this.#unwrittenSince !== undefined && this.loop.hasPassed(this.#unwrittenSince + writerTimeoutMs)
-    this.#rejected = isOverdue ? rejected.concat(unwritten.map(change => failureOf(change, notWritten))) : rejected
-    if (rejected.length > 0) this.loop.repeatIn(retryMs.rejected)
-    return unwritten.length === 0 || isOverdue
-  }
-
-  /** Applies changes in one transaction, or in several if the store finds it too large. Returns those that failed. */
-  async #write(changes: readonly Change[], isWriter: (state: CatalogReads) => boolean): Promise<readonly Failure[]> {
-    const whileWriter = (state: CatalogReads) => together(isWriter(state) ? changes : [])(state)
-    try {
-      const { result } = await this.#deps.catalog.execute(
-        unlessDigestsChange(this.kind.section, whileWriter),
-        declaredCause(changes),
-      )
-      const written = result.filter(({ isRelease }) => isRelease !== true)
-      this.#log.written(written)
-      if (written.length < result.length) this.#log.released(result.length - written.length)
-      return []
-    } catch (error) {
-      if (!hasCode(error, /^STORE_(TOO_LARGE|FULL)$/)) throw error
-      if (changes.length === 1 || hasCode(error, /FULL/)) return changes.map(change => failureOf(change, error))
-      const half = changes.length >> 1
-      return [
-        ...(await this.#write(changes.slice(0, half), isWriter)),
-        ...(await this.#write(changes.slice(half), isWriter)),
-      ]
-    }
-  }
-
-  #agreement(state: CatalogReads): Agreement {
-    return agreementOf(serverFiles(state, this.kind.section, this.#deps.server))
-  }
 }
 
 /** Turns a deletion into the end of the declaration alone. */
@@ -339,34 +315,10 @@ function hasObjects({ origins, aclOrigins }: CatalogReads, section: DeclaredSect
 /** For a write that must not keep a full store from accepting deletions. */
 async function unlessFull(write: Promise<unknown>): Promise<void> {
   await write.catch((error: unknown) => {
-    if (!hasCode(error, /^STORE_FULL$/)) throw error
+    if (errorCode(error) !== 'STORE_FULL') throw error
   })
 }
 
-const heldFailure = ({ kind, name, location }: Change, servers: readonly string[]): Failure => ({
-  code: 'declared-conflict',
-  kind,
-  name,
-  location,
-  cause: `writing it may restore something that was removed, so the write waits for the same files on ${servers.join(', ')}`,
-  remedy: 'give all servers the same files',
-})
-
 const incompleteFiles = new MusterError('DECLARED_HELD', 'it is not deleted while a config file cannot be loaded', {
   hint: 'correct or remove the file that "muster validate" reports',
-})
-
-const notWritten = new MusterError('DECLARED_UNWRITTEN', 'the server that should write it has not done so', {
-  hint: 'run "muster doctor" on the other servers',
-})
-
-const hasCode = (error: unknown, code: RegExp): boolean => error instanceof MusterError && code.test(error.code)
-
-const failureOf = ({ kind, name, location }: Change, error: unknown): Failure => ({
-  code: 'declared-rejected',
-  kind,
-  name,
-  location,
-  cause: errorMessage(error),
-  remedy: (error instanceof MusterError ? error.hint : undefined) ?? 'correct the declaration',
 })
