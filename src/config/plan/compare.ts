@@ -1,3 +1,12 @@
+/*
+ * Invariant: the result depends only on the contents of the two configurations, and not on where their checkouts are.
+ * An equal change therefore has the same identity on every host. Whatever is printed masks the secrets of both sides.
+ *
+ * Three things can differ: declarations, settings, and inputs that no file declares (the host itself, variables and
+ * named files). A difference is `applied` if the agent would make the change, and `retained` if it is a removal that
+ * the agent would hold back.
+ */
+
 import { changedParts, partDetails } from '../change-details.js'
 import { difference, namedDifference } from '../difference.js'
 import { fileAndLine } from '../file-and-line.js'
@@ -10,6 +19,8 @@ import { settingChanges, type SettingChange } from './setting-changes.js'
 import type { PlanTarget, Side } from './targets.js'
 import { valueDetails } from './value-details.js'
 import { ConfigVersion, type Input } from './version.js'
+import type { SecretValues } from '../../lib/text/secret-values.js'
+import { grouped } from '../../lib/data/grouped.js'
 
 type InputChange = ChangeOf<Input['definition']['kind'], Input>
 export type Change = DeclaredChange | InputChange
@@ -24,48 +35,36 @@ export interface Comparison {
   readonly settings: readonly SettingChange[]
 }
 
+/** A difference between the two configurations. */
+interface Difference extends Description {
+  readonly change: Change
+}
+
 /** Returns what an agent that runs the old configuration would change if it got the new one instead. */
 export function compareTarget(target: PlanTarget, options: ConfigLoadOptions) {
   const before = new ConfigVersion(target, target.before, options)
   const after = new ConfigVersion(target, target.after, options)
-  const { secrets } = after.load
-  for (const form of before.load.secrets.forms) secrets.add(form)
-  for (const key of before.load.contents.flatMap(({ settings }) => keysIn(settings))) secrets.addKey(key)
+  const secrets = secretsOfBoth(before, after)
   const validation = validateLoad(after.load)
-  const described: readonly (Description & { readonly change: Change })[] = [
-    ...inputChanges(hostInput(target, target.before), hostInput(target, target.after)),
-    ...difference(before.comparable(), after.comparable()).map(change => ({
-      change,
-      ...describe(change, before, after),
-    })),
-    ...inputChanges(...otherInputs(before, after)),
+  const differences: readonly Difference[] = [
+    ...inputDifferences(hostInput(target, target.before), hostInput(target, target.after)),
+    ...declaredDifferences(before, after),
+    ...inputDifferences(...otherInputs(before, after)),
   ]
-  const retained = new Set(described.map(({ change }) => change).filter(change => isRetained(change, before, after)))
-  const applied = described.filter(({ change }) => !retained.has(change))
-  const changes = applied.map(({ change, details, compared }) => {
-    const { origin } = entryOf(change)
-    return {
-      row: {
-        Op: change.op,
-        Kind: change.kind,
-        ID: secrets.mask(change.id),
-        Origin: ['host', 'file'].includes(change.kind) ? origin.file : fileAndLine(origin),
-        ...(details.length > 0 && { Details: details }),
-      },
-      /** Equal for an equal change on another host. */
-      identity: digest(JSON.stringify([change.op, change.kind, change.id, details.toSorted(), compared])),
-    }
-  })
-  const settings = target.after.paths.length === 0 ? [] : settingChanges(before, after)
+  const byOutcome = grouped(differences, ({ change }) => outcomeOf(change, before, after))
+  const applied = byOutcome.get('applied') ?? []
+  const retained = byOutcome.get('retained') ?? []
+  const isHostRemoved = target.after.paths.length === 0
+  const settings = isHostRemoved ? [] : settingChanges(before, after)
   const comparison: Comparison = {
     before,
     after,
     applied: applied.map(({ change }) => change),
-    retained: [...retained],
+    retained: retained.map(({ change }) => change),
     settings,
   }
   return {
-    changes,
+    changes: applied.map(one => printable(one, secrets)),
     settings,
     comparison,
     oldDiagnostics: oldDiagnostics(target, before),
@@ -74,6 +73,31 @@ export function compareTarget(target: PlanTarget, options: ConfigLoadOptions) {
     secrets,
   }
 }
+
+/** Adds the old secrets to those of the new configuration, with which everything is masked. */
+function secretsOfBoth({ load: before }: ConfigVersion, { load: { secrets } }: ConfigVersion): SecretValues {
+  for (const form of before.secrets.forms) secrets.add(form)
+  for (const key of before.contents.flatMap(({ settings }) => keysIn(settings))) secrets.addKey(key)
+  return secrets
+}
+
+function printable({ change, details, compared }: Difference, secrets: SecretValues) {
+  const { origin } = entryOf(change)
+  return {
+    row: {
+      Op: change.op,
+      Kind: change.kind,
+      ID: secrets.mask(change.id),
+      Origin: ['host', 'file'].includes(change.kind) ? origin.file : fileAndLine(origin),
+      ...(details.length > 0 && { Details: details }),
+    },
+    /** Equal for an equal change on another host. */
+    identity: digest(JSON.stringify([change.op, change.kind, change.id, details.toSorted(), compared])),
+  }
+}
+
+const declaredDifferences = (before: ConfigVersion, after: ConfigVersion): readonly Difference[] =>
+  difference(before.comparable(), after.comparable()).map(change => ({ change, ...describe(change, before, after) }))
 
 const entryOf = (change: Change) => (change.op === 'remove' ? change.before : change.declared)
 
@@ -88,18 +112,19 @@ function describe(change: DeclaredChange, before: ConfigVersion, after: ConfigVe
   if (change.op === 'remove') return { details: [] }
   const { secrets } = after.load
   const values = valueDetails(change, secrets)
-  const old = before.opaqueValues(change.before?.origin)
-  const current = after.opaqueValues(change.declared.origin)
-  const keys = change.op === 'change' ? changedParts(old, current) : []
-  const names = change.kind === 'node' && values.length > 0 ? partDetails(change) : keys
-  const compared = [...values, ...differingKeys(old, current).map(key => [key, current.get(key)])]
+  // Opaque values are compared, but only their keys are shown.
+  const oldOpaque = before.opaqueValues(change.before?.origin)
+  const newOpaque = after.opaqueValues(change.declared.origin)
+  const opaqueKeys = change.op === 'change' ? changedParts(oldOpaque, newOpaque) : []
+  const names = change.kind === 'node' && values.length > 0 ? partDetails(change) : opaqueKeys
+  const compared = [...values, ...differingKeys(oldOpaque, newOpaque).map(key => [key, newOpaque.get(key)])]
   return {
     details: [...names.map(name => secrets.mask(name)), ...values.map(({ line }) => line)],
     compared: compared.length > 0 ? compared.map(one => JSON.stringify(one)).sort() : change.declared.definition,
   }
 }
 
-function inputChanges(before: readonly Input[], after: readonly Input[]) {
+function inputDifferences(before: readonly Input[], after: readonly Input[]): readonly Difference[] {
   const byName = (all: readonly Input[]) =>
     new Map(all.map(one => [`${one.definition.kind}/${one.definition.name}`, one]))
   return namedDifference(byName(before), byName(after)).map(change => ({ change, details: [] }))
@@ -134,12 +159,14 @@ function otherInputs(before: ConfigVersion, after: ConfigVersion): readonly [rea
  * An agent retains what an emptied file declared, but a reload removes what is commented out. While a file is invalid,
  * anything may have moved into it.
  */
-function isRetained(change: Change, before: ConfigVersion, after: ConfigVersion): boolean {
-  if (change.op !== 'remove') return false
+function outcomeOf(change: Change, before: ConfigVersion, after: ConfigVersion): 'applied' | 'retained' {
+  if (change.op !== 'remove') return 'applied'
+  const { diagnostics } = after.load
   const name = before.files.nameOf(change.before.origin.file)
-  return after.load.diagnostics.some(
-    one => isError(one) || (one.code === 'empty-file' && after.files.nameOf(one.at?.file ?? '') === name),
+  const isEmptied = diagnostics.some(
+    ({ code, at }) => code === 'empty-file' && after.files.nameOf(at?.file ?? '') === name,
   )
+  return isEmptied || diagnostics.some(isError) ? 'retained' : 'applied'
 }
 
 const isError = ({ severity }: Diagnostic): boolean => severity === 'error'
