@@ -1,14 +1,11 @@
-import fs from 'node:fs'
-import path from 'node:path'
+import type fs from 'node:fs'
 import { childName, isHiddenName } from '../../config/index.js'
 import { errorCode } from '../../lib/errors.js'
-import { followLinks } from '../../lib/fs/link-chain.js'
+import { followLinks, entriesTo } from '../../lib/fs/link-chain.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
+import { watchNatively } from '../../lib/fs/native-watch.js'
 
-/**
- * Native watches on the directories of a tree and on the links that lead to it. chokidar would list a directory after
- * each event, and a recursive `fs.watch` on Linux watches every file.
- */
+/** Native watches on the directories of a tree and on the links that lead to it. Decision 19 says why not chokidar. */
 export class TreeWatcher {
   readonly #onEvent: (name: string) => void
   readonly #onError: (directory: string, error: unknown) => void
@@ -24,12 +21,10 @@ export class TreeWatcher {
 
   /** Watches the directory entries whose replacement would change what `root` is. */
   watchRoot(root: string): void {
-    const { real, entries } = followLinks(root)
-    const own = real === undefined ? [] : [{ directory: path.dirname(real), name: path.basename(real) }]
     const before = this.#parents
-    this.#parents = [...entries, ...own].map(({ directory, name }) =>
+    this.#parents = entriesTo(followLinks(root)).map(({ directory, name }) =>
       this.#watch(directory, changed => {
-        if (changed === null || changed === name) this.#onEvent('')
+        if (changed === undefined || changed === name) this.#onEvent('')
       }),
     )
     for (const watcher of before) watcher?.close()
@@ -38,9 +33,9 @@ export class TreeWatcher {
   /** Watches a directory of the tree again, since a watch follows the inode. Without `directory`, stops watching. */
   watchDirectory(name: string, directory: string | undefined): void {
     const before = this.#directories.get(name)
-    const onEvent = (changed: string | null): void => {
+    const onEvent = (changed: string | undefined): void => {
       // A ConfigMap is updated by replacing the link `..data`.
-      if (changed === null || changed.startsWith('..')) this.#onEvent(name)
+      if (changed === undefined || changed.startsWith('..')) this.#onEvent(name)
       else if (!isHiddenName(changed)) this.#onEvent(childName(name, changed))
     }
     if (directory === undefined) this.#directories.delete(name)
@@ -53,23 +48,16 @@ export class TreeWatcher {
     for (const watcher of [...this.#directories.values(), ...this.#parents]) watcher?.close()
   }
 
-  #watch(directory: string, onEvent: (name: string | null) => void): fs.FSWatcher | undefined {
+  #watch(directory: string, onEvent: (name: string | undefined) => void): fs.FSWatcher | undefined {
     if (this.#isClosed) return undefined
-    const onError = (error: unknown): void => {
-      if (errorCode(error) !== 'ENOENT') this.#onError(directory, error)
-    }
-    try {
-      const watcher = fs.watch(canonicalPath(directory), (_event, name) => {
-        // Windows reports a deleted directory by its full path, again and again until the watch is closed. The entries
-        // of a drive's root have a leading backslash.
-        const isDeleted = name !== null && path.isAbsolute(name) && name !== path.sep + path.basename(name)
-        if (isDeleted) watcher.close()
-        onEvent(name === null || isDeleted ? null : path.basename(name))
-      })
-      return watcher.on('error', onError)
-    } catch (error) {
-      onError(error)
-      return undefined
-    }
+    return watchNatively(
+      canonicalPath(directory),
+      (name, hasEnded) => {
+        onEvent(hasEnded ? undefined : name)
+      },
+      error => {
+        if (errorCode(error) !== 'ENOENT') this.#onError(directory, error)
+      },
+    )
   }
 }

@@ -33,6 +33,10 @@ export function followLinks(path: string, memo = new Map<string, LinkChain>(), l
   return chain
 }
 
+/** The entries of a chain, and that of the file or directory to which it leads. */
+export const entriesTo = ({ real, entries }: LinkChain): readonly LinkEntry[] =>
+  real === undefined ? entries : [...entries, { directory: dirname(real), name: basename(real) }]
+
 function resolveChain(path: string, memo: Map<string, LinkChain>, links: number): LinkChain {
   const parentPath = dirname(path)
   if (parentPath === path) return { real: path, entries: [] }

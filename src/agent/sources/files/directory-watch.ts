@@ -1,8 +1,8 @@
-import fs from 'node:fs'
 import { basename, normalize } from 'node:path'
 import { FSWatcher } from 'chokidar'
 import { deferred } from '../../../lib/async/deferred.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
+import { watchNatively } from '../../../lib/fs/native-watch.js'
 
 /**
  * Before it is ready, chokidar lists the directory and stats every entry, which no option turns off. With 5,000 files
@@ -29,18 +29,10 @@ export function watchDirectory(
   const ready = deferred()
   const entries = new Set<string>()
   let isClosed = false
-  let native: fs.FSWatcher | undefined
-  const report = (_event: unknown, name: unknown): void => {
-    // Windows reports a deleted directory by its full path, again and again until the watch is closed.
-    on(typeof name === 'string' ? basename(name) : undefined)
-  }
+  let native: ReturnType<typeof watchNatively>
   const useNativeWatch = (): void => {
     if (isClosed) return
-    try {
-      native = fs.watch(directory, report).on('error', failed)
-    } catch (error) {
-      failed(error)
-    }
+    native = watchNatively(directory, on, failed)
     ready.resolve()
     watcher.close().catch(failed)
   }
@@ -53,8 +45,9 @@ export function watchDirectory(
     return true
   }
   const watcher = new FSWatcher({ backend: 'native', ignoreInitial: true, atomic: false, ignored })
-  watcher.on('raw', (event, name, details) => {
-    if (isOwn(fieldsOf(details).watchedPath)) report(event, name)
+  watcher.on('raw', (_event, name: unknown, details) => {
+    // Windows reports a deleted directory by its full path.
+    if (isOwn(fieldsOf(details).watchedPath)) on(typeof name === 'string' ? basename(name) : undefined)
   })
   watcher.on('error', failed).once('ready', () => {
     ready.resolve()

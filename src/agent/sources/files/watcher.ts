@@ -1,5 +1,5 @@
 import { existsSync, lstatSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
@@ -9,7 +9,7 @@ import { isConfigFile, isNotTemporaryFile, revisionFileName, type ConfigSource }
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { tryStat } from '../../../lib/fs/file-signature.js'
-import { followLinks, type LinkChain } from '../../../lib/fs/link-chain.js'
+import { followLinks, type LinkChain, entriesTo } from '../../../lib/fs/link-chain.js'
 import { FilePoller } from '../../../lib/fs/file-poller.js'
 
 /** A config file, or a directory of config files (not recursive). */
@@ -181,13 +181,7 @@ export class ConfigWatcher {
   }
 
   #addLinkEntries(chain: LinkChain, kind: WatchTarget['kind']): void {
-    const targetEntries =
-      chain.real === undefined
-        ? []
-        : kind === 'file'
-          ? [{ directory: dirname(chain.real), name: basename(chain.real) }]
-          : []
-    for (const { directory, name } of [...chain.entries, ...targetEntries]) {
+    for (const { directory, name } of kind === 'file' ? entriesTo(chain) : chain.entries) {
       const names = this.#linkEntries.get(directory)
       if (names === undefined) this.#linkEntries.set(directory, new Set([name]))
       else names.add(name)
