@@ -20,7 +20,7 @@ export function reportCoordinates(agents: ReadonlySet<number>, servers: readonly
       }
       // Servers are killed on purpose.
       rpc
-        .call(`${servers[sent % servers.length] ?? ''}:8301`, coordinateUpdateMethod, update, {
+        .call(`${servers[sent % servers.length] ?? ''}:8301`, coordinateUpdateMethod.name, update, {
           token: agentToken(number),
         })
         .catch(() => undefined)

@@ -23,7 +23,7 @@ export interface NodeContents {
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
   /** Whether ACLs filtered out any entries. */
-  readonly leftOut?: boolean
+  readonly leftOut?: boolean | undefined
 }
 
 /** A service instance with its node and with both its service and node checks. */

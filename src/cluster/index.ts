@@ -45,27 +45,22 @@ export type { FormationOptions } from './bootstrap/options.js'
 export { lanAddress } from './addresses.js'
 export { readLeaseTransport } from './read-peers.js'
 export { enrollmentHandler } from './enrollment/handler.js'
-export { readAgentSecrets, readEnrollmentGrant } from './enrollment/messages.js'
+export { agentSecrets, grantFields } from './enrollment/messages.js'
 export { requestEnrollment, type EnrollmentTargets } from './enrollment/request.js'
 export { joinAddresses } from './join.js'
 export { joinFailureOf, summarizeFailures, type JoinFailure } from './join-failure.js'
 export { RecentFailures } from './recent-failures.js'
-export { methods as serverMethods, readHelloResponse } from './server-messages.js'
+export { methods as serverMethods } from './server-messages.js'
 export type { Formation } from './bootstrap/types.js'
 export type { ConfigurationStore } from './bootstrap/autopilot/index.js'
 export { ClusterMembership } from './membership/cluster-membership.js'
 export { catalogAutopilotStore } from './membership/autopilot-configuration.js'
 export { clientTags } from './member-tags.js'
 export { QuorumMonitor } from './membership/quorum-monitor.js'
-export {
-  encodeServerReadiness,
-  readServerReadiness,
-  serverReadiness,
-  serverLostContact,
-  type ServerReadinessInput,
-} from './membership/server-readiness.js'
+export { serverReadiness, serverLostContact, type ServerReadinessInput } from './membership/server-readiness.js'
+export { memberMethods } from './membership/membership-messages.js'
 export { logMembers } from './membership/member-log.js'
-export { memberMethods, type LeaderTask, type MembershipOptions } from './membership/types.js'
+export type { LeaderTask, MembershipOptions } from './membership/types.js'
 export { ViewHub, type ViewHubOptions } from './client/views/view-hub.js'
 export { KnownDatacenters, registerDatacenters } from './client/datacenters.js'
 export { noFingerprint } from './client/views/view-messages.js'

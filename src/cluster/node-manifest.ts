@@ -2,12 +2,13 @@ import { randomUUID } from 'node:crypto'
 import type { CatalogReads } from '../catalog/index.js'
 import { text } from '../lib/data/field-values.js'
 import { fieldsOf, objectsOf } from '../lib/data/plain-data.js'
+import { object, orElse } from '../lib/json/decoders.js'
 import { errorCode, MusterError } from '../lib/errors.js'
 import { dnsKeys, manifestTooLarge, maxManifestEntries, type DnsSettings, type Manifest } from '../model/manifest.js'
 import { lanAddress } from './addresses.js'
 import { agentAt } from './agent-at.js'
 import { openToServers } from './rpc-requirements.js'
-import { isUnreachable, type RpcClient, type RpcServer } from './rpc/index.js'
+import { isUnreachable, RpcMethod, type RpcClient, type RpcServer } from './rpc/index.js'
 import { seal, unseal } from './sealing.js'
 import type { Machine } from './types.js'
 
@@ -17,7 +18,11 @@ import type { Machine } from './types.js'
  * agent at the same address cannot respond.
  */
 
-const method = 'node/manifest'
+const method = new RpcMethod(
+  'node/manifest',
+  object({ query: text }),
+  orElse(object({ manifest: text }), { manifest: '' }),
+)
 const queryContext = ['manifest query'] as const
 
 /** Enough for two scans at the limits, since a query may wait for the scan that is running. */
@@ -30,10 +35,12 @@ export function registerManifestHandler(
   probeKey: string,
   readManifest: Machine['readManifest'],
 ): void {
-  server.handle(method, { ...openToServers, bodyLimit: 1024 }, async body => {
-    const { nonce } = fieldsOf(unseal(probeKey, queryContext, text(fieldsOf(body).query)))
+  method.handle(server, { ...openToServers, bodyLimit: 1024 }, async ({ query }) => {
+    const { nonce } = fieldsOf(unseal(probeKey, queryContext, query))
     if (typeof nonce !== 'string')
-      throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method}`, { status: 403 })
+      throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method.name}`, {
+        status: 403,
+      })
     return { manifest: seal(probeKey, ['manifest', nonce], await readManifest()) }
   })
 }
@@ -54,12 +61,12 @@ export async function queryManifest(
   })
   const nonce = randomUUID()
   const query = seal(probeKey, queryContext, { nonce })
-  const response = await rpc
-    .call(lanAddress(info), method, { query }, { timeout: timeoutMs, mayRetry: true })
+  const response = await method
+    .call(rpc, lanAddress(info), { query }, { timeout: timeoutMs, mayRetry: true })
     .catch((error: unknown) => {
       throw callError(node, error)
     })
-  const manifest = unseal(probeKey, ['manifest', nonce], text(fieldsOf(response).manifest))
+  const manifest = unseal(probeKey, ['manifest', nonce], response.manifest)
   if (manifest === undefined) throw unavailable(node, 'could not prove its identity')
   return decodeManifest(manifest)
 }

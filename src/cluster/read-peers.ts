@@ -1,7 +1,8 @@
 import { untilAborted, type AbortSignalLike } from '../lib/async/light-signal.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
+import { withEncoder } from '../lib/json/decoders.js'
 import { openToServers } from './rpc-requirements.js'
-import type { RpcClient, RpcServer, RpcSink } from './rpc/index.js'
+import { noFields, RpcMethod, type RpcClient, type RpcServer, type RpcSink } from './rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
 /*
@@ -10,7 +11,14 @@ import type { ReadPeers, ReadSource } from '../store/index.js'
  */
 
 /** `current` returns a server's revision, or 0 unless it holds the lease. `watch` streams its revisions. */
-const readMethods = { current: 'reads/current', watch: 'reads/follow' } as const
+const readMethods = {
+  current: new RpcMethod(
+    'reads/current',
+    noFields,
+    withEncoder(revisionOf, revision => ({ revision })),
+  ),
+  watch: 'reads/follow',
+}
 
 /** Timeout in ms for the lease holder. A quorum read is faster than waiting for a stuck holder. */
 const currentTimeoutMs = 250
@@ -25,7 +33,7 @@ export function readLeaseTransport(
   address: () => string,
 ): ReadPeers {
   let source: ReadSource | undefined
-  server.handle(readMethods.current, openToServers, () => Promise.resolve({ revision: source?.readRevision() ?? 0 }))
+  readMethods.current.handle(server, openToServers, () => source?.readRevision() ?? 0)
   server.handleStream(readMethods.watch, openToServers, async (_body, { aborted }, sink) => {
     if (source !== undefined) await streamRevisions(source, sink, aborted)
   })
@@ -35,8 +43,7 @@ export function readLeaseTransport(
       source = one
     },
     readRevision: async peer => {
-      const response = await client.call(peer, readMethods.current, {}, { timeout: currentTimeoutMs })
-      const revision = revisionOf(response)
+      const revision = await readMethods.current.call(client, peer, {}, { timeout: currentTimeoutMs })
       return revision === 0 ? undefined : revision
     },
     watch: (peer, on, signal) =>
@@ -74,7 +81,7 @@ async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: Abort
 }
 
 /** Returns 0 if the message has no valid revision. */
-const revisionOf = (value: unknown): number => {
+function revisionOf(value: unknown): number {
   const { revision } = fieldsOf(value)
   return typeof revision === 'number' && Number.isSafeInteger(revision) && revision > 0 ? revision : 0
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../lib/async/clock.js'
 import { hedged } from '../lib/async/hedged.js'
-import { isTimeout, isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
+import { number, object } from '../lib/json/decoders.js'
+import { isTimeout, isUnreachable, RpcMethod, text, type RpcClient, type RpcServer } from './rpc/index.js'
 import { openToAgents } from './rpc-requirements.js'
 import { fixedTimings } from './timings.js'
 
@@ -9,7 +10,7 @@ import { fixedTimings } from './timings.js'
  * majority. Agents query it to avoid a server that is cut off from the others.
  */
 
-const method = 'server/age'
+const method = new RpcMethod('server/age', object({ datacenter: text }), object({ age: number }))
 
 /** JSON has no Infinity. */
 export const encodeAge = (age: number): number => Math.min(Math.round(age), Number.MAX_SAFE_INTEGER)
@@ -22,9 +23,7 @@ export const isNeverCurrent = (age: number): boolean => age > Number.MAX_SAFE_IN
  * @param ageOf returns the milliseconds since the data of a datacenter, '' for the local one, was known to be current
  */
 export function registerAgeHandler(server: RpcServer, ageOf: (datacenter: string) => number): void {
-  server.handle(method, { ...openToAgents, wan: true }, body =>
-    Promise.resolve({ age: encodeAge(ageOf(new MessageReader(body, 'an age request').text('datacenter'))) }),
-  )
+  method.handle(server, { ...openToAgents, wan: true }, ({ datacenter }) => ({ age: encodeAge(ageOf(datacenter)) }))
 }
 
 export interface AgeQuery {
@@ -40,8 +39,8 @@ export async function checkServer(
   address: string,
 ): Promise<'current' | 'stale' | 'slow' | 'unreachable'> {
   try {
-    const response = await rpc.call(address, method, { datacenter }, { timeout: rpc.timings.slowMs })
-    const hasQuorum = new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs
+    const { age } = await method.call(rpc, address, { datacenter }, { timeout: rpc.timings.slowMs })
+    const hasQuorum = age < fixedTimings.staleAfterMs
     if (datacenter === '') rpc.health(address).hasQuorum = hasQuorum
     return hasQuorum && !rpc.health(address).isRedirecting ? 'current' : 'stale'
   } catch (error) {

@@ -4,12 +4,14 @@ import type { StatusReport } from '../model/catalog/status-report.js'
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
 import type { Cause } from '../model/changes.js'
+import type { ServerInfo } from './agent-info.js'
+import type { AutopilotHealth, ServerHealth } from './server-messages.js'
 
 /*
  * The interfaces through which the rest of an agent uses the cluster: members, readiness and operator actions.
  */
 
-export type { AgentInfo, AutopilotConfiguration, MemberStatus }
+export type { AgentInfo, AutopilotConfiguration, MemberStatus, ServerHealth, ServerInfo }
 
 /** An agent as `/v1/agent/members` lists it. */
 export interface Member {
@@ -24,7 +26,7 @@ export interface Member {
    * Set while the member counts as alive although it sends no heartbeats: it is restarting, it only responds to probes,
    * or no client agent is reachable at all, which may mean that the servers themselves are cut off.
    */
-  readonly absence?: Absence
+  readonly absence?: Absence | undefined
 }
 
 /** What an agent tells the servers about its machine, besides its name and addresses. */
@@ -66,7 +68,7 @@ export type ClusterReadiness =
       readonly reason: string
       readonly hint: string
       readonly reachable: readonly string[]
-      readonly since?: number
+      readonly since?: number | undefined
     }
 
 /**
@@ -142,8 +144,6 @@ export interface Membership {
   close(): Promise<void>
 }
 
-export type ServerInfo = AgentInfo & { readonly server: true }
-
 /** A Raft voter or learner. `id` is the node ID, `address` its Raft `ip:port`. */
 export interface RaftServer {
   readonly id: string
@@ -151,22 +151,6 @@ export interface RaftServer {
   readonly address: string
   readonly leader: boolean
   readonly voter: boolean
-}
-
-/** A server's autopilot health. `lastContact` is in ms (undefined: never), `stableSince` in wall-clock ms. */
-export interface ServerHealth {
-  readonly id: string
-  readonly name: string
-  readonly address: string
-  readonly status: MemberStatus
-  readonly version: string
-  readonly leader: boolean
-  readonly voter: boolean
-  readonly lastContact: number | undefined
-  readonly lastTerm: number
-  readonly lastIndex: number
-  readonly healthy: boolean
-  readonly stableSince: number
 }
 
 export interface OperatorReadOptions {
@@ -193,9 +177,5 @@ export interface ClusterOperator {
    * written.
    */
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean>
-  health(options?: OperatorReadOptions): Promise<{
-    readonly healthy: boolean
-    readonly failureTolerance: number
-    readonly servers: readonly ServerHealth[]
-  }>
+  health(options?: OperatorReadOptions): Promise<AutopilotHealth>
 }

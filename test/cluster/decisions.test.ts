@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { decide, DecisionVerifier, nodeAgent, type NodeAgentDeps } from '../../src/cluster/index.js'
 import { lanMember } from '../../src/cluster/member-entries.js'
-import { readHeartbeat } from '../../src/cluster/membership/membership-messages.js'
+import { memberMethods } from '../../src/cluster/membership/membership-messages.js'
 import { proofOfLife } from '../../src/cluster/membership/probes/probe-messages.js'
 import { unreachable } from '../../src/cluster/rpc/index.js'
 import { MusterError } from '../../src/lib/errors.js'
@@ -115,6 +115,6 @@ void t.test('a request with a token is not sent to an agent that is still starti
 })
 
 void t.test('a client agent cannot list itself as a server', async t => {
-  const beat = readHeartbeat({ info: agentInfo('c1', '1'), tags: { role: 'consul', dc: 'dc1' } }, 'dc1')
+  const beat = memberMethods.heartbeat.readRequest({ info: agentInfo('c1', '1'), tags: { role: 'consul', dc: 'dc1' } })
   t.strictSame(beat.tags, { role: 'node', dc: 'dc1' })
 })

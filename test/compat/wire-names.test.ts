@@ -1,13 +1,12 @@
 import t from 'tap'
-import * as votes from '../../src/cluster/bootstrap/discovery/vote-messages.js'
-import { encodeServerSecurity, readServerSecurity } from '../../src/cluster/bootstrap/encryption/security-messages.js'
 import { directoryFiles } from '../../src/cluster/bootstrap/files.js'
 import { FormationRecord } from '../../src/cluster/bootstrap/formation-record.js'
 import * as views from '../../src/cluster/client/views/view-messages.js'
 import { snapshotLine } from '../../src/cluster/client/views/view-rows.js'
-import { encodeEvidence, readEvidence } from '../../src/cluster/membership/probes/probe-messages.js'
-import { encodeServerReadiness, readServerReadiness } from '../../src/cluster/membership/server-readiness.js'
-import { encodeHelloResponse, readHelloResponse } from '../../src/cluster/server-messages.js'
+import { probeMethods } from '../../src/cluster/membership/probes/probe-messages.js'
+import { memberMethods } from '../../src/cluster/membership/membership-messages.js'
+import type { RpcMethod } from '../../src/cluster/rpc/index.js'
+import { methods } from '../../src/cluster/server-messages.js'
 import { decodeRecord, encodeRecord } from '../../src/store/etcd/client/read-lease/record.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -26,6 +25,36 @@ function roundTrip<Value>(
   })
 }
 
+function request<Value, Other>(
+  subject: string,
+  method: RpcMethod<Value, Other>,
+  value: NoInfer<Value>,
+  wire: object,
+): void {
+  roundTrip<Value>(
+    subject,
+    one => method.encodeRequest(one),
+    body => method.readRequest(body),
+    value,
+    wire,
+  )
+}
+
+function response<Value, Other>(
+  subject: string,
+  method: RpcMethod<Other, Value>,
+  value: NoInfer<Value>,
+  wire: object,
+): void {
+  roundTrip<Value>(
+    subject,
+    one => method.encodeResponse(one),
+    body => method.readResponse(body),
+    value,
+    wire,
+  )
+}
+
 const self = {
   id: 'a',
   name: 'a',
@@ -37,32 +66,23 @@ const self = {
   server: true,
 }
 const hello = { self, datacenter: 'dc1', expect: 3 }
-roundTrip(
+response(
   "a server's handshake response",
-  encodeHelloResponse,
-  readHelloResponse,
+  methods.hello,
   { ...hello, hasCatalog: true, servers: [] },
   { ...hello, carries: true, servers: [] },
 )
-roundTrip(
+request(
   'a request for a vote on which server bootstraps the cluster',
-  votes.encodeVoteRequest,
-  votes.readVoteRequest,
+  methods.requestVote,
   { from: 'a', hasCatalog: true, token: 't', etcd: '3.5.0' },
   { from: 'a', carries: true, token: 't', etcd: '3.5.0' },
 )
-roundTrip(
-  'a vote on which server bootstraps the cluster',
-  votes.encodeVoteResponse,
-  body => ({ granted: votes.readVoteGranted(body) }),
-  { granted: true },
-  { promised: true },
-)
-roundTrip("a bootstrap vote's confirmation", votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
-roundTrip(
+response('a vote on which server bootstraps the cluster', methods.requestVote, { granted: true }, { promised: true })
+response("a bootstrap vote's confirmation", methods.verifyVote, { isValid: true }, { meant: true })
+response(
   "a server's Raft encryption status",
-  encodeServerSecurity,
-  readServerSecurity,
+  methods.security,
   {
     current: { encrypted: false, trustedKeys: ['a'], signingKey: 'a' },
     target: { encrypted: true, trustedKeys: ['b', 'a'], signingKey: 'b' },
@@ -72,17 +92,15 @@ roundTrip(
     wanted: { encrypted: true, trusts: ['b', 'a'], proves: 'b' },
   },
 )
-roundTrip(
+response(
   "a server's readiness report",
-  encodeServerReadiness,
-  readServerReadiness,
+  memberMethods.readiness,
   { writable: false, serving: true, reachable: ['a'], reason: 'r', hint: 'h' },
   { writable: false, serving: true, heard: ['a'], reason: 'r', hint: 'h' },
 )
-roundTrip(
+response(
   'the result of probing members that sent no heartbeat',
-  encodeEvidence,
-  readEvidence,
+  probeMethods.investigate,
   { heartbeating: ['a'], reached: ['b'], closed: ['c'], hasAgents: true },
   { heard: ['a'], reached: ['b'], closed: ['c'], hasAgents: true },
 )
@@ -97,10 +115,9 @@ roundTrip(
 const view = { kind: 'service', name: 'web', fingerprint: 'f', index: 0, token: 't' } as const
 const wireView = { kind: 'service', name: 'web', rights: 'f', index: 0, token: 't' }
 const limit = { rate: 1, burst: 2 }
-roundTrip(
+request(
   "a client agent's catalog subscription",
-  views.encodeViewStreamRequest,
-  views.readViewStreamRequest,
+  views.viewMethods.stream,
   { stream: 's', add: [view], remove: [view], rateLimit: limit, datacenter: 'dc2' },
   { stream: 's', add: [wireView], remove: [wireView], pace: limit, datacenter: 'dc2' },
 )
@@ -108,7 +125,7 @@ roundTrip(
 void t.test('the catalog updates streamed to client agents have the field names of earlier releases', t => {
   const denied = views.encodeDeniedView(view)
   t.equal(JSON.stringify(denied), '{"kind":"service","name":"web","rights":"f","index":0,"refused":true}')
-  t.hasStrict(views.readUpdate(denied), { fingerprint: 'f', isDenied: true })
+  t.hasStrict(views.viewUpdate(denied), { fingerprint: 'f', isDenied: true })
   t.equal(
     snapshotLine(view, 7, new Map(), false).toString(),
     '{"kind":"service","name":"web","rights":"f","rows":[],"index":7}\n',

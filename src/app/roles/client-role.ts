@@ -34,7 +34,7 @@ export async function clientRole(deps: RoleDeps): Promise<ClientRole> {
   const probeKey = openProbeKey(deps)
   const membership = openMembership(deps, { pool, probeKey, onLeft: () => persisted?.discard() })
   const report = async (update: CoordinateUpdate): Promise<void> => {
-    await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
+    await coordinateUpdateMethod.callServer(pool, update, { mayRetry: true, mayDefer: true })
   }
   const coordinates = openCoordinates(deps, membership, report, pool.sparing(rpc.agentRpc))
   const { owner, decisions } = openNodeRequests(deps, { membership, probeKey, decide: decideRemotely(pool) })

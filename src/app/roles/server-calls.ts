@@ -1,8 +1,9 @@
 import type { AgentInfo, Catalog } from '../../catalog/index.js'
 import { lanAddress, serversOnly } from '../../cluster/index.js'
-import { MessageReader } from '../../cluster/rpc/index.js'
+import type { RpcMethod } from '../../cluster/rpc/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { RoleDeps } from './role.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 
 const defaultTimeoutMs = 3000
 
@@ -20,31 +21,33 @@ export class ServerCalls {
   }
 
   /** @param servesUnloaded whether to respond before the catalog is loaded; the persisted cluster key then applies */
-  handle(
-    method: string,
-    handler: (request: MessageReader) => Promise<object> | object,
+  handle<Request, Response>(
+    method: RpcMethod<Request, Response>,
+    handler: (request: Request) => Response | Promise<Response>,
     servesUnloaded = (): boolean => false,
   ): void {
     const { settings, nodeId, rpc } = this.#deps
-    rpc.server.handle(method, serversOnly, async (body, { isServer }) => {
-      const request = new MessageReader(body, `a call of ${method}`)
+    rpc.server.handle(method.name, serversOnly, async (body, { isServer }) => {
       // Until the cluster key exists, every caller counts as a server.
       const { loaded } = this.#catalog
       const hasKey = loaded ? Boolean(this.#catalog.clusterKey.get()) : rpc.key.isKnown
       const canVerify = (loaded || servesUnloaded()) && (!settings.acl.enabled || hasKey)
-      if (canVerify && isServer() && request.text('to') === nodeId) return handler(request)
-      throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method}`, { status: 403 })
+      if (canVerify && isServer() && fieldsOf(body).to === nodeId)
+        return method.encodeResponse(await handler(method.readRequest(body)))
+      throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method.name}`, {
+        status: 403,
+      })
     })
   }
 
   /** Rejects if another server has taken its address. */
-  async call(server: AgentInfo, method: string, body: object = {}, timeout = defaultTimeoutMs): Promise<MessageReader> {
-    const response = await this.#deps.rpc.client.call(
-      lanAddress(server),
-      method,
-      { to: server.id, ...body },
-      { timeout },
-    )
-    return new MessageReader(response, `the response to ${method}`)
+  call<Request extends object, Response>(
+    server: AgentInfo,
+    method: RpcMethod<Request, Response>,
+    request: Request,
+    timeout = defaultTimeoutMs,
+  ): Promise<Response> {
+    const addressed = Object.assign({ to: server.id }, request)
+    return method.call(this.#deps.rpc.client, lanAddress(server), addressed, { timeout })
   }
 }

@@ -1,6 +1,5 @@
 import type { Catalog, MemberRecord } from '../../catalog/index.js'
 import type { ClusterOperator } from '../../cluster/index.js'
-import { MessageReader } from '../../cluster/rpc/index.js'
 import {
   readProblemReport,
   type FleetFacts,
@@ -9,15 +8,27 @@ import {
   type ServerReports,
 } from '../../fleet/index.js'
 import type { FleetSource } from '../../http/index.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { SnapshotSchedule } from '../../backup/index.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { failedWritesIn } from '../../lib/fs/failed-writes.js'
+import { boolean, number, object, optional } from '../../lib/json/decoders.js'
+import { items, RpcMethod, text } from '../../cluster/rpc/index.js'
 
-const method = 'fleet/reports'
+const heldReport = object({ id: text, age: number, report: readProblemReport })
+
+/** Leaves out the reports that are invalid. */
+const heldReports = (value: unknown): readonly HeldReport[] =>
+  items(heldReport, Infinity)(value).filter((held): held is HeldReport => held.report !== undefined)
+
+const method = new RpcMethod(
+  'fleet/reports',
+  object({ withClients: boolean }),
+  object({ reports: heldReports, snapshots: optional(object({ age: optional(number) })) }),
+)
+
 /**
  * How often a server builds its own problem report, because building it records when each problem was first seen. A
  * client agent needs no such timer, since it builds a report for every heartbeat.
@@ -56,12 +67,12 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
   }
   // A server that has started on a failing disk cannot load its catalog, and its report has the reason.
   const hasFailedWrites = (): boolean => failedWritesIn(settings.dataDir).length > 0
-  calls.handle(method, request => local(request.flag('withClients')), hasFailedWrites)
+  calls.handle(method, request => local(request.withClients), hasFailedWrites)
   const collect = async (withClients: boolean): Promise<Pick<FleetFacts, 'responses' | 'voters'>> => {
     const responses = new Map<string, ServerReports>()
     const request = async ({ info, state }: MemberRecord): Promise<void> => {
       const message = await calls.call(info, method, { withClients }, state === 'failed' ? failedTimeoutMs : undefined)
-      responses.set(info.id, readServerReports(message))
+      responses.set(info.id, message)
     }
     const others = catalog.members.servers().filter(({ info, state }) => info.id !== nodeId && state !== 'left')
     await Promise.allSettled(others.map(request))
@@ -74,18 +85,5 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
     const result = pending.get(withClients) ?? collect(withClients).finally(() => pending.delete(withClients))
     pending.set(withClients, result)
     return result
-  }
-}
-
-function readServerReports(message: MessageReader): ServerReports {
-  const snapshots = message.has('snapshots') ? message.object('snapshots') : undefined
-  const readHeld = (value: unknown): readonly HeldReport[] => {
-    const held = new MessageReader(value, 'a problem report')
-    const report = readProblemReport(fieldsOf(value).report)
-    return report === undefined ? [] : [{ id: held.text('id'), age: held.number('age'), report }]
-  }
-  return {
-    reports: message.list('reports', Infinity, readHeld).flat(),
-    snapshots: snapshots && { age: snapshots.has('age') ? snapshots.number('age') : undefined },
   }
 }

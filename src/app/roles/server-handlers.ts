@@ -1,6 +1,5 @@
 import { preparedQueries, type Catalog, type RemoteDatacenters } from '../../catalog/index.js'
 import {
-  encodeServerReadiness,
   memberMethods,
   openToAgents,
   registerAgeHandler,
@@ -48,9 +47,7 @@ export function registerHandlers(
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.readiness, { ...openToAgents, rejectDuringFailover: true }, () =>
-    readiness.readiness().then(encodeServerReadiness),
-  )
+  memberMethods.readiness.handle(server, { ...openToAgents, rejectDuringFailover: true }, () => readiness.readiness())
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
   const { members, callerOf } = hubOptionsOf(catalog, permissions)

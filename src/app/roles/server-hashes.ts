@@ -1,6 +1,5 @@
 import type { Catalog } from '../../catalog/index.js'
 import { HashMonitor, type Formation } from '../../cluster/index.js'
-import type { MessageReader } from '../../cluster/rpc/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import { EtcdHasher } from '../../store/index.js'
@@ -8,8 +7,13 @@ import { hashProblems } from '../problems/hash-problems.js'
 import type { DamageMark } from './damage-mark.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
+import { done, noFields, RpcMethod } from '../../cluster/rpc/index.js'
+import { number, object } from '../../lib/json/decoders.js'
 
-const methods = { hash: 'servers/hash', compare: 'servers/compare-hashes' }
+const methods = {
+  hash: new RpcMethod('servers/hash', object({ revision: number }), object({ hash: number, compactRevision: number })),
+  compare: new RpcMethod('servers/compare-hashes', noFields, done),
+}
 const callTimeoutMs = 60_000
 
 interface HashSources {
@@ -25,15 +29,18 @@ export function startHashComparison(deps: RoleDeps, sources: HashSources): void 
   const { settings, nodeId, restart, problems, clock, log, closers } = deps
   const hasher = new EtcdHasher({ endpoints: [etcdProcess.endpoint] })
   const calls = new ServerCalls(deps, catalog)
-  calls.handle(methods.hash, request => hasher.hashAt(request.number('revision')))
+  calls.handle(methods.hash, ({ revision }) => hasher.hashAt(revision))
   calls.handle(methods.compare, () => {
     if (monitor.difference === undefined) monitor.compareSoon()
-    return {}
   })
-  const call = async (id: string, method: string, body: object): Promise<MessageReader | undefined> => {
+  const call = async <Request extends object, Response>(
+    id: string,
+    method: RpcMethod<Request, Response>,
+    request: Request,
+  ) => {
     // The address in the catalog may be what is damaged.
     const server = formation.servers().find(known => known.id === id)
-    return server && calls.call(server, method, body, callTimeoutMs)
+    return server && calls.call(server, method, request, callTimeoutMs)
   }
   const monitor = new HashMonitor({
     prepare: async () => {
@@ -44,11 +51,7 @@ export function startHashComparison(deps: RoleDeps, sources: HashSources): void 
       if (!voters.some(({ id }) => id === nodeId)) throw new MusterError('STORE_NO_LEADER', 'this server is no voter')
       return { revision: await hasher.latestRevision(), voters }
     },
-    hashOf: async ({ id }, revision) => {
-      if (id === nodeId) return hasher.hashAt(revision)
-      const response = await call(id, methods.hash, { revision })
-      return response && { hash: response.number('hash'), compactRevision: response.number('compactRevision') }
-    },
+    hashOf: ({ id }, revision) => (id === nodeId ? hasher.hashAt(revision) : call(id, methods.hash, { revision })),
     onCompared: ({ id }, differs) => {
       if (id === nodeId) damage.update(differs)
       // That server would otherwise serve its copy until its own next round. Each round repeats this call.

@@ -7,7 +7,6 @@ import {
   isPermanentRejection,
   joinAddresses,
   memberMethods,
-  readHelloResponse,
   serverMethods,
   ServerPool,
   type AgentInfo,
@@ -54,7 +53,11 @@ export function unassignedRoleMembership(inner: Membership, deps: UnassignedRole
       // Between a join and the restart, the servers already count this agent as a member.
       joined?.restartTimer.cancel()
       await joined?.pool
-        .call(memberMethods.leave, { id: deps.nodeId, info: joined.self }, { timeout: leaveTimeoutMs, mayRetry: true })
+        .call(
+          memberMethods.leave.name,
+          { id: deps.nodeId, info: joined.self },
+          { timeout: leaveTimeoutMs, mayRetry: true },
+        )
         .catch((error: unknown) => {
           deps.log.warn('no server was notified of the leave; this agent will count as failed', {
             error: errorMessage(error),
@@ -86,13 +89,9 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
   const joined = await joinAddresses(addresses, {
     port: settings.ports.serfLan,
     handshake: async address => {
-      const {
-        datacenter,
-        self: other,
-        servers: known,
-      } = readHelloResponse(
-        await rpc.agentRpc.call(address, serverMethods.hello, { from: self, known: [] }, { anyCluster: true }),
-      )
+      const hello = { from: self, known: [] }
+      const response = await serverMethods.hello.call(rpc.agentRpc, address, hello, { anyCluster: true })
+      const { datacenter, self: other, servers: known } = response
       if (datacenter !== settings.datacenter)
         throw new MusterError(
           'CLUSTER_WRONG_DATACENTER',

@@ -23,7 +23,7 @@ import type { EntryCauses } from '../changes/sync-cause.js'
 export interface SyncRequest {
   readonly node: NodeData
   /** Do not update an existing node entry. */
-  readonly skipNodeUpdate?: boolean
+  readonly skipNodeUpdate?: boolean | undefined
   readonly put: { readonly services: readonly ServiceData[]; readonly checks: readonly CheckData[] }
   readonly remove: { readonly services: readonly string[]; readonly checks: readonly string[] }
 }

@@ -16,9 +16,9 @@ export interface AgentInfo {
   readonly build: string
   readonly server: boolean
   /** Set only if ACLs are enabled. */
-  readonly acls?: true
+  readonly acls?: true | undefined
   /** Set only in WAN messages and records, and not by earlier releases. */
-  readonly clusterId?: string
+  readonly clusterId?: string | undefined
 }
 
 const memberStatuses = ['alive', 'leaving', 'left', 'failed'] as const

@@ -10,11 +10,11 @@ import { isTemplate, type PreparedQuery } from './types.js'
  */
 export interface QueryClient {
   readonly address: string
-  readonly subnet: string | undefined
+  readonly subnet?: string | undefined
   /** Whether the answering agent has `dns_config.serve_critical` for any service. */
-  readonly withCritical?: boolean
+  readonly withCritical?: boolean | undefined
   /** Whether one of its values is a percentage. */
-  readonly withAllCritical?: boolean
+  readonly withAllCritical?: boolean | undefined
 }
 
 /**
@@ -23,15 +23,15 @@ export interface QueryClient {
  */
 export interface ResolvedQuery {
   readonly instances: readonly Instance[]
-  readonly ttl: Duration | undefined
+  readonly ttl?: Duration | undefined
   readonly ordered?: boolean
-  readonly datacenter?: string
+  readonly datacenter?: string | undefined
   /** Set if there are no instances, but the name is the parent of a query's dotted name. */
-  readonly isParent?: boolean
+  readonly isParent?: boolean | undefined
   /** The unhealthy instances that the client has requested. */
-  readonly critical?: readonly Instance[]
+  readonly critical?: readonly Instance[] | undefined
   /** Set if there are no instances, but a datacenter of the failover did not run the query. */
-  readonly isIncomplete?: boolean
+  readonly isIncomplete?: boolean | undefined
 }
 
 /** Whether a query below the name, also in the form `_NAME._PROTOCOL`, may have results for the caller. */

@@ -8,7 +8,7 @@ export interface Inventory {
   readonly server: string
   readonly files: readonly LogFile[]
   /** Undefined if it accepts no copies. */
-  readonly retention: Retention | undefined
+  readonly retention?: Retention | undefined
   /** The servers from which it can fetch. */
   readonly sources: readonly string[]
 }

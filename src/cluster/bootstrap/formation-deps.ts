@@ -2,10 +2,9 @@
 // etcd cluster.
 
 import { randomUUID } from 'node:crypto'
-import { MusterError } from '../../lib/errors.js'
 import type { EtcdAdmin } from '../../store/index.js'
 import { Autopilot } from './autopilot/index.js'
-import { lanAddress, raftAddress } from '../addresses.js'
+import { raftAddress } from '../addresses.js'
 import { voterClusterOf } from './formation-record.js'
 import { ServerGroup } from './discovery/server-group.js'
 import { PortChecks } from './discovery/port-checks.js'
@@ -15,8 +14,8 @@ import { Learners } from './join/learners.js'
 import { currentRejection, raftRejection } from './join/raft-rejection.js'
 import { checkOwnVersion } from './join/version-check.js'
 import { localServerStatus } from './member-rpcs.js'
-import { hasCatalogToImport, type MemberContext } from './member-context.js'
-import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-messages.js'
+import { callKnownServer, hasCatalogToImport, type MemberContext } from './member-context.js'
+import { methods, type ServerRaftStatus } from '../server-messages.js'
 import type { FormationOptions } from './options.js'
 import { LocalEtcdMember } from './raft/local-member.js'
 import { RaftOperator } from './raft/raft-operator.js'
@@ -43,7 +42,6 @@ export interface FormationDeps {
   readonly updatePeerAddresses: () => void
 }
 
-const callTimeoutMs = 2000
 /** How long a failure is reported. Longer than an attempt to bootstrap, so it lasts until the next attempt fails. */
 const failureTtlMs = 60_000
 
@@ -140,7 +138,7 @@ function createRaftOperations(
   } = options
   const { self, admin, member, knownServers, isDamaged, rpc, clock, log, recordRaftChange } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
-    id === self.id ? localServerStatus(context) : readServerRaftStatus(await callStatusRpc(context, id))
+    id === self.id ? localServerStatus(context) : callKnownServer(context, id, methods.status, {})
   const msSinceContact = (id: string): number | undefined => knownServers.msSinceContact(id)
   const autopilot: Autopilot = new Autopilot({
     clock,
@@ -191,9 +189,3 @@ function createRaftOperations(
 const isRejected = ({ catalog }: FormationOptions, { self, knownServers }: MemberContext, id: string): boolean =>
   catalog !== undefined
   && raftRejection(catalog, { id, info: id === self.id ? self : knownServers.get(id) }) !== undefined
-
-async function callStatusRpc({ knownServers, rpc, signal }: MemberContext, id: string): Promise<unknown> {
-  const info = knownServers.get(id)
-  if (info === undefined) throw new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`)
-  return rpc.call(lanAddress(info), methods.status, {}, { timeout: callTimeoutMs, signal })
-}

@@ -2,34 +2,39 @@
 // cluster. Some fields are stored under the names that earlier releases gave them.
 
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import type { ServerInfo } from '../types.js'
 import { directoryFiles, type FormationFiles } from './files.js'
-import type { BootstrapRecord } from './discovery/bootstrap-votes.js'
-import { maxServers, readServer } from '../server-messages.js'
-import { MessageReader } from '../rpc/index.js'
-import { renameKeys, sameData } from '../../lib/data/plain-data.js'
+import { maxServers } from '../server-messages.js'
+import { serverInfo } from '../agent-info.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { encode, number, object, optional, renamed, type Decoded } from '../../lib/json/decoders.js'
+import { items, marker, readMessage, text } from '../rpc/index.js'
+
+const formationData = object({
+  /** The ID of the server's cluster. Undefined before joining and after leaving. */
+  cluster: optional(text),
+  /** The ID of the cluster that it last left or was removed from. */
+  previousCluster: optional(text),
+  /** Peer URL that the cluster knows this server by. */
+  peerUrl: optional(text),
+  /** The server's vote in the election of the one server that bootstraps the cluster. */
+  bootstrap: renamed(
+    'founding',
+    object({ vote: renamed('promise', optional(object({ to: text, token: text }))), decided: marker }),
+  ),
+  /** The number of voters that the server's new cluster must reach before it serves requests. Deleted once it has. */
+  minVoters: optional(number),
+  /** The server has requested to join a cluster and is not a voter yet. */
+  joining: renamed('entering', marker),
+  /** The server has had data, which other servers may still have. Until it rejoins, it must not bootstrap a cluster. */
+  removed: marker,
+  /** The server left voluntarily, so it starts from scratch next time. */
+  left: marker,
+  /** The other servers that it knows. */
+  known: items(serverInfo, maxServers),
+})
 
 /** The formation state that a server persists across restarts and crashes. */
-export interface FormationData {
-  /** The ID of the server's cluster. Undefined before joining and after leaving. */
-  readonly cluster?: string
-  /** The ID of the cluster that it last left or was removed from. */
-  readonly previousCluster?: string
-  /** Peer URL that the cluster knows this server by. */
-  readonly peerUrl?: string
-  /** The server's vote in the election of the one server that bootstraps the cluster. */
-  readonly bootstrap: BootstrapRecord
-  /** The number of voters that the server's new cluster must reach before it serves requests. Deleted once it has. */
-  readonly minVoters?: number
-  /** The server has requested to join a cluster and is not a voter yet. */
-  readonly joining?: true
-  /** The server has had data, which other servers may still have. Until it rejoins, it must not bootstrap a cluster. */
-  readonly removed?: true
-  /** The server left voluntarily, so it starts from scratch next time. */
-  readonly left?: true
-  /** The other servers that it knows. */
-  readonly known: readonly ServerInfo[]
-}
+export type FormationData = Decoded<typeof formationData>
 
 /** A partial update. A field set to undefined is deleted. */
 export type RecordChange = { readonly [Name in keyof FormationData]?: FormationData[Name] | undefined }
@@ -61,9 +66,9 @@ export class FormationRecord {
   /** @throws MusterError CLUSTER_RECORD if the file cannot be read, since bootstrap votes must not be lost silently */
   static open(files: FormationFiles): FormationRecord {
     try {
-      const text = files.read(recordFile)
-      if (text === undefined) return new FormationRecord(files, emptyData, false)
-      return new FormationRecord(files, readData(JSON.parse(text)), true)
+      const content = files.read(recordFile)
+      if (content === undefined) return new FormationRecord(files, emptyData, false)
+      return new FormationRecord(files, readData(JSON.parse(content)), true)
     } catch (error) {
       throw unreadableError(files.path(recordFile), error)
     }
@@ -87,9 +92,10 @@ export class FormationRecord {
     const merged = Object.fromEntries(
       Object.entries({ ...next, previousCluster }).filter(([, value]) => value !== undefined),
     ) as unknown as FormationData
-    const text = `${JSON.stringify(encodeData(merged), undefined, 2)}\n`
+    const stored = { version: 1, ...merged }
+    const content = `${JSON.stringify(encode(formationData, stored), undefined, 2)}\n`
     // Another order of the fields is no change. A server must be able to restart without a write.
-    if (!this.#exists || !sameData(merged, this.#data)) this.#files.replace(recordFile, text)
+    if (!this.#exists || !sameData(merged, this.#data)) this.#files.replace(recordFile, content)
     this.#exists = true
     this.#data = merged
   }
@@ -98,33 +104,10 @@ export class FormationRecord {
 /** @throws MusterError CLUSTER_RECORD */
 export const openFormationRecord = (dataDir: string): FormationRecord => FormationRecord.open(directoryFiles(dataDir))
 
-function encodeData(data: FormationData): object {
-  const stored = { version: 1, ...data, bootstrap: renameKeys(data.bootstrap, { vote: 'promise' }) }
-  return renameKeys(stored, { bootstrap: 'founding', joining: 'entering' })
-}
-
 function readData(value: unknown): FormationData {
-  const reader = new MessageReader(value, 'it')
-  if (reader.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
-  const cluster = reader.optionalText('cluster')
-  const previousCluster = reader.optionalText('previousCluster')
-  const peerUrl = reader.optionalText('peerUrl')
-  const bootstrap = reader.object('founding')
-  const vote = bootstrap.has('promise') ? bootstrap.object('promise') : undefined
-  return {
-    ...(cluster !== undefined && { cluster }),
-    ...(previousCluster !== undefined && { previousCluster }),
-    ...(peerUrl !== undefined && { peerUrl }),
-    bootstrap: {
-      ...(vote !== undefined && { vote: { to: vote.text('to'), token: vote.text('token') } }),
-      ...(bootstrap.has('decided') && { decided: true as const }),
-    },
-    ...(reader.has('minVoters') && { minVoters: reader.number('minVoters') }),
-    ...(reader.has('entering') && { joining: true as const }),
-    ...(reader.has('removed') && { removed: true as const }),
-    ...(reader.has('left') && { left: true as const }),
-    known: reader.list('known', maxServers, readServer),
-  }
+  const { version } = readMessage('its content', object({ version: number }), value)
+  if (version !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
+  return readMessage('its content', formationData, value)
 }
 
 const unreadableError = (path: string, cause: unknown): MusterError =>

@@ -1,9 +1,10 @@
 import type { Clock } from '../../lib/async/clock.js'
 import type { EtcdAdmin, Store } from '../../store/index.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { RecentFailures } from '../recent-failures.js'
-import type { RpcClient } from '../rpc/index.js'
+import type { RpcClient, RpcMethod } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { pause } from '../../lib/async/pause.js'
 import type { KnownLanServers } from './discovery/known-servers.js'
@@ -12,6 +13,7 @@ import type { FormationRecord } from './formation-record.js'
 import type { SingleServerCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 import type { RecordRaftChange } from './types.js'
+import { lanAddress } from '../addresses.js'
 
 /** The dependencies of the functions that bootstrap, join, leave or recover an etcd cluster on this server. */
 export interface MemberContext {
@@ -84,4 +86,16 @@ export async function stopAndDiscardData(
   member.stop()
   await etcdProcess.stop()
   if (etcdProcess.hasData) etcdProcess.discardData(options)
+}
+
+/** Calls the server with this node ID, which has two seconds to respond. */
+export async function callKnownServer<Request, Response>(
+  { knownServers, rpc, signal }: Pick<MemberContext, 'knownServers' | 'rpc' | 'signal'>,
+  id: string,
+  method: RpcMethod<Request, Response>,
+  request: Request,
+): Promise<Response> {
+  const info = knownServers.get(id)
+  if (info === undefined) throw new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`)
+  return method.call(rpc, lanAddress(info), request, { timeout: 2000, signal })
 }

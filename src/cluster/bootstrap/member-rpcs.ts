@@ -1,6 +1,5 @@
 // Handlers for the RPCs that the servers of a datacenter send each other to elect the server that bootstraps the etcd
-// cluster, to join it, and to operate Raft. The `token` of a vote is a random ID of one candidacy, and that of a join
-// request is a random ID of one attempt. Neither is an ACL token.
+// cluster, to join it, and to operate Raft.
 
 import type { CatalogReads } from '../../catalog/index.js'
 import { checkJoinPermission, joinRequirements } from './join/join-permission.js'
@@ -15,19 +14,14 @@ import { runningOriginal } from './join/running-original.js'
 import { cloneError } from '../clone-error.js'
 import { awaitedVoters } from './raft/first-majority.js'
 import type { ServerGroup } from './discovery/server-group.js'
-import { encodeVoteResponse, encodeVoteValidity, readVoteRequest } from './discovery/vote-messages.js'
 import type { MemberContext } from './member-context.js'
-import { methods, readServer, type ServerRaftStatus } from '../server-messages.js'
+import { methods, type ServerRaftStatus } from '../server-messages.js'
 import type { RaftOperator } from './raft/raft-operator.js'
 import type { RaftPosition } from './recovery/position.js'
-import { encodeServerSecurity, readSecurity } from './encryption/security-messages.js'
-import { MessageReader } from '../rpc/index.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
 import { versionConflict } from '../../store/etcd/supervisor/index.js'
-import { readCause } from '../read-cause.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberRpcDeps {
@@ -62,12 +56,11 @@ export function registerServerHandlers(group: ServerGroup, deps: MemberRpcDeps):
 
 function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
   const { context, bootstrapState, updateBootstrapState, mayVote, reportConflict, cluster, position } = deps
-  group.handle(methods.requestVote, openToServers, async body => {
-    const { from, hasCatalog, token, etcd } = readVoteRequest(body)
+  methods.requestVote.handle(group, openToServers, async ({ from, hasCatalog, token, etcd }) => {
     const version = await context.etcdProcess.programVersion()
     const clusterId = cluster()
     if (clusterId !== undefined) return { cluster: clusterId }
-    if (!mayVote()) return encodeVoteResponse({ granted: false, to: '' })
+    if (!mayVote()) return { granted: false, to: '' }
     const candidate = { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: etcd }
     const conflict = versionConflict(
       { name: `server ${context.self.name}`, version, isJoining: true },
@@ -79,63 +72,49 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
     }
     const { state: nextState, response } = handleVoteRequest(bootstrapState(), { id: from, hasCatalog }, token)
     updateBootstrapState(nextState)
-    return encodeVoteResponse(response)
+    return response
   })
-  group.handle(methods.verifyVote, openToServers, body => {
-    const token = new MessageReader(body, 'a bootstrap vote query').text('token')
-    return Promise.resolve(encodeVoteValidity(isVoteValid(bootstrapState(), token)))
-  })
-  // Returns the end of this server's Raft log, which the survivors compare in a `raft/peers.json` recovery.
-  group.handle(methods.recovery, openToServers, () => {
+  methods.verifyVote.handle(group, openToServers, ({ token }) => ({ isValid: isVoteValid(bootstrapState(), token) }))
+  methods.recovery.handle(group, openToServers, () => {
     const localPosition = position()
-    return localPosition === undefined
-      ? Promise.reject(
-          new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', {
-            status: 409,
-          }),
-        )
-      : Promise.resolve(localPosition)
+    if (localPosition !== undefined) return localPosition
+    throw new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', {
+      status: 409,
+    })
   })
 }
 
 function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
   const { context, admission, cluster, joinAttemptId, catalog, rejectionOf } = deps
-  group.handle(methods.joinRaft, joinRequirements, async (body, caller) => {
-    const request = new MessageReader(body, 'a join request')
+  methods.joinRaft.handle(group, joinRequirements, async (request, caller) => {
+    const { server, peerUrl, token: attemptId, agentToken, etcd } = request
     const clusterId = cluster()
     if (clusterId === undefined) return { wait: `server ${context.self.name} is not part of the cluster yet` }
-    const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, context.self)
-    const attemptId = request.text('token')
-    const rejection = await rejectionOf({ id: server.id, info: server, agentToken: request.optionalText('agentToken') })
+    const rejection = await rejectionOf({ id: server.id, info: server, agentToken })
     // A removed server has no valid token. The other rejections name members, so they follow the authorization.
     if (rejection !== undefined && errorCode(rejection) === 'ACL_DENIED') throw rejection
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
       checkJoinPermission(await caller.authorize(), server, catalog)
-    await checkJoinerVersion(context, server, request.text('peerUrl'), request.text('etcd'))
-    const original = await runningOriginal(context, server.id, request.text('peerUrl'), catalog)
+    await checkJoinerVersion(context, server, peerUrl, etcd)
+    const original = await runningOriginal(context, server.id, peerUrl, catalog)
     if (original !== undefined) throw cloneError(server, original)
     if (rejection !== undefined) throw rejection
     context.knownServers.add(server)
     context.member.expectChange()
-    const response = await admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
+    const response = await admission.admit({ server, peerUrl, attemptId }, clusterId)
     return { ...response, minVoters: awaitedVoters(context) }
   })
-  // A callback from the cluster. `entering` is whether this server is joining with the given attempt ID.
-  group.handle(methods.joinStatus, openToServers, body =>
-    Promise.resolve({ entering: joinAttemptId() === new MessageReader(body, 'a join status query').text('token') }),
-  )
-  group.handle(methods.updateAddress, serversOnly, async body => {
-    const request = new MessageReader(body, 'a change of address')
-    const original = await runningOriginal(context, request.text('id'), request.text('peerUrl'), catalog)
+  methods.joinStatus.handle(group, openToServers, ({ token }) => ({ entering: joinAttemptId() === token }))
+  methods.updateAddress.handle(group, serversOnly, async ({ id, peerUrl }) => {
+    const original = await runningOriginal(context, id, peerUrl, catalog)
     if (original !== undefined) throw cloneError(original, original)
     assertClusterHasLeader(context)
     const members = await context.admin.members(true)
-    const member = members.find(({ name }) => name === request.text('id'))
-    if (member === undefined) throw unknownPeer(`id "${request.text('id')}"`)
-    await context.admin.update(member.id, [request.text('peerUrl')])
+    const member = members.find(({ name }) => name === id)
+    if (member === undefined) throw unknownPeer(`id "${id}"`)
+    await context.admin.update(member.id, [peerUrl])
     context.member.expectChange()
-    return {}
   })
 }
 
@@ -146,33 +125,26 @@ export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerIn
 }
 
 function registerMemberHandlers(group: ServerGroup, { context, operator, portChecks, cluster }: MemberRpcDeps): void {
-  group.handle(methods.checkPorts, openToServers, body => portChecks.handle(body))
-  group.handle(methods.compareLog, serversOnly, body => compareLog(context, body))
-  group.handle(methods.status, openToServers, async () => localServerStatus(context))
-  group.handle(methods.members, openToServers, async () => {
+  methods.checkPorts.handle(group, openToServers, request => portChecks.handle(request))
+  methods.compareLog.handle(group, serversOnly, request => compareLog(context, request))
+  methods.status.handle(group, openToServers, () => localServerStatus(context))
+  methods.members.handle(group, openToServers, async () => {
     assertClusterHasLeader(context)
     const members = await context.admin.members(true)
     // Needed for a rolling upgrade from 0.8.0, which ignores a list without `linearizable`.
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
-  group.handle(methods.remove, serversOnly, async body => {
-    const cause = readCause(fieldsOf(body).cause) ?? { reason: 'another server requested it' }
-    if (!(await operator.remove(new MessageReader(body, 'a removal').text('id'), cause)))
+  methods.remove.handle(group, serversOnly, async ({ id, cause = { reason: 'another server requested it' } }) => {
+    if (!(await operator.remove(id, cause)))
       throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
     await context.member.poll()
-    return {}
   })
-  group.handle(methods.moveLeader, serversOnly, async body => {
-    await operator.transferLeaderFromHere(new MessageReader(body, 'a hand-over').text('to'))
-    return {}
-  })
-  group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
-  // The leader reads and sets the TLS settings of this server's etcd peer connections, such as for a key rotation.
-  group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.etcdProcess.security)))
-  group.handle(methods.setSecurity, serversOnly, async body => {
-    await context.etcdProcess.changePeerSecurity(readSecurity(body))
+  methods.moveLeader.handle(group, serversOnly, ({ to }) => operator.transferLeaderFromHere(to))
+  methods.health.handle(group, serversOnly, () => operator.healthAsLeader())
+  methods.security.handle(group, serversOnly, () => context.etcdProcess.security)
+  methods.setSecurity.handle(group, serversOnly, async security => {
+    await context.etcdProcess.changePeerSecurity(security)
     context.member.expectChange()
-    return {}
   })
 }
 

@@ -3,7 +3,7 @@ import { lanAddress } from '../addresses.js'
 import { joinAddresses } from '../join.js'
 import { asServer } from '../member-entries.js'
 import type { ClusterGuard, RpcClient } from '../rpc/index.js'
-import { methods, readHelloResponse } from '../server-messages.js'
+import { methods } from '../server-messages.js'
 import type { AgentInfo, ServerInfo } from '../types.js'
 import type { KnownAddresses } from './known-addresses.js'
 import type { ServerPool } from './server-pool.js'
@@ -90,7 +90,7 @@ export class ClientJoiner {
     const onClusterId = (received: string | undefined): void => {
       id = received
     }
-    const response = readHelloResponse(await rpc.call(address, methods.hello, hello, { anyCluster, onClusterId }))
+    const response = await methods.hello.call(rpc, address, hello, { anyCluster, onClusterId })
     if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
     const servers = [...response.servers, ...asServer(response.self)]
     return {

@@ -5,11 +5,10 @@ import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type RpcServer } from '../rpc/index.js'
 import { machineFields } from '../membership/machine-fields.js'
+import { memberMethods } from '../membership/membership-messages.js'
 import { clientTags } from '../member-tags.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
-import { readServerReadiness } from '../membership/server-readiness.js'
 import { cloneCodes } from '../clone-error.js'
-import { memberMethods } from '../membership/types.js'
 import { joinFailureOf } from '../join-failure.js'
 import { ConnectionDiagnosis, joinHint, type DiagnosisDeps } from './connection-diagnosis.js'
 import { retryJoin } from '../join.js'
@@ -168,9 +167,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const { pool, self } = this.#options
     const since = this.#heartbeats.lastResponseAt
     try {
-      const readiness = readServerReadiness(
-        await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRetry: true }),
-      )
+      const readiness = await memberMethods.readiness.callServer(pool, {}, { timeout: statusTimeoutMs, mayRetry: true })
       const { failure, conflict } = this.#heartbeats
       if (
         !readiness.writable
@@ -232,7 +229,7 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
     const options = { timeout: 10_000, mayRetry: true, token }
-    await this.#options.pool.call(memberMethods.forceLeave, { name, prune }, options)
+    await memberMethods.forceLeave.callServer(this.#options.pool, { name, prune }, options)
     void this.cache.refresh()
   }
 
@@ -252,7 +249,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     this.#isLeaving = true
     const { log } = this.#options
     try {
-      await this.#stopWith(memberMethods.leave, {}, leaveTimeoutMs)
+      await this.#stopWith(memberMethods.leave.name, {}, leaveTimeoutMs)
       this.#options.onLeft?.()
     } catch (error) {
       log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
@@ -269,7 +266,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       this.#heartbeats.cancel()
       pool.reconnect()
     }
-    return this.#stopWith(memberMethods.restart, plan, restartTimeoutMs)
+    return this.#stopWith(memberMethods.restart.name, plan, restartTimeoutMs)
   }
 
   /** For a clone that is about to restart as another node. A further heartbeat could take over its original's node. */

@@ -1,8 +1,8 @@
 import type { Clock } from '../../lib/async/clock.js'
+import { object } from '../../lib/json/decoders.js'
 import type { ServerPool } from './server-pool.js'
-import { MessageReader, type RpcServer } from '../rpc/index.js'
+import { items, noFields, RpcMethod, type RpcServer } from '../rpc/index.js'
 import { openToAgents } from '../rpc-requirements.js'
-import { viewMethods } from './views/view-messages.js'
 
 /*
  * How a client agent learns the names of the other datacenters: the server's RPC handler and the client's cache.
@@ -11,9 +11,11 @@ import { viewMethods } from './views/view-messages.js'
 /** Far above any real federation. */
 const maxDatacenters = 1024
 
+const method = new RpcMethod('view/datacenters', noFields, object({ datacenters: items(String, maxDatacenters) }))
+
 /** Registers the RPC that lists the other datacenters whose catalogs client agents can query. */
 export function registerDatacenters(server: RpcServer, otherDatacenters: () => Promise<readonly string[]>): void {
-  server.handle(viewMethods.datacenters, openToAgents, async () => ({
+  method.handle(server, openToAgents, async () => ({
     datacenters: (await otherDatacenters()).slice(0, maxDatacenters),
   }))
 }
@@ -61,13 +63,12 @@ export class KnownDatacenters {
   }
 
   async #fetch(): Promise<void> {
-    const response = await this.#pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRetry: true })
-    const listed = new MessageReader(response, 'a list of datacenters').list('datacenters', maxDatacenters, String)
+    const { datacenters } = await method.callServer(this.#pool, {}, { timeout: 2000, mayRetry: true })
     const now = (this.#fetchedAt = this.#clock.monotonic())
     for (const [name, since] of this.#missingSince) {
       if (now - since >= timingMs.forget) this.#missingSince.delete(name)
       else this.#missingSince.set(name, Math.min(since, now))
     }
-    for (const name of listed) this.add(name.toLowerCase())
+    for (const name of datacenters) this.add(name.toLowerCase())
   }
 }

@@ -5,10 +5,7 @@ import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { shortestTimings } from '../timings.js'
 import { isCloneError, isIdConflict } from '../clone-error.js'
-import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
-import { readServer } from '../server-messages.js'
-import { MessageReader } from '../rpc/index.js'
-import type { MemberCounts } from '../types.js'
+import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/membership-messages.js'
 import type { ServerPool } from './server-pool.js'
 
 const tokensHint =
@@ -290,13 +287,8 @@ export async function heartbeat(
 ): Promise<HeartbeatResponse> {
   // An overloaded server gets a whole lease to respond, because a repeated heartbeat would only add to its work.
   const timeout = pool.expectsDelay ? pool.timings.leaseMs : pool.timings.heartbeatTimeoutMs
-  return readHeartbeatResponse(
-    await pool.call(
-      memberMethods.heartbeat,
-      { ...message, members: membersRevision },
-      { timeout, mayRetry: true, ...(signal && { signal }) },
-    ),
-  )
+  const request = { ...message, members: membersRevision }
+  return memberMethods.heartbeat.callServer(pool, request, { timeout, mayRetry: true, ...(signal && { signal }) })
 }
 
 /**
@@ -307,25 +299,3 @@ export function isPermanentRejection(error: MusterError): boolean {
   const { status, code } = error
   return status >= 400 && status < 500 && !code.startsWith('ACL_') && !isCloneError(error)
 }
-
-/** @throws MusterError CLUSTER_MESSAGE */
-function readHeartbeatResponse(body: unknown): HeartbeatResponse {
-  const response = new MessageReader(body, 'a heartbeat response')
-  return {
-    ttl: response.number('ttl'),
-    every: response.number('every'),
-    dueIn: response.number('dueIn'),
-    servers: response.list('servers', 64, readServer),
-    datacenters: response.list('datacenters', 1024, String),
-    membersRevision: response.number('membersRevision'),
-    memberCounts: readCounts(response.object('memberCounts')),
-    leader: response.optionalText('leader') ?? '',
-    peers: response.list('peers', 64, String),
-  }
-}
-
-const readCounts = (counts: MessageReader): MemberCounts => ({
-  members: counts.number('members'),
-  failed: counts.number('failed'),
-  left: counts.number('left'),
-})

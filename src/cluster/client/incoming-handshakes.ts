@@ -5,7 +5,7 @@ import { checkPermission } from '../../policy/index.js'
 import { lanAddress } from '../addresses.js'
 import { asServer } from '../member-entries.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
-import { encodeHelloResponse, methods, readHello, type HelloResponse } from '../server-messages.js'
+import { methods, type Hello, type HelloResponse } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
 import { wrongDatacenter } from './client-joiner.js'
 import type { ServerPool } from './server-pool.js'
@@ -42,15 +42,12 @@ export class IncomingHandshakes {
   }
 
   register(server: RpcServer): void {
-    server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
-      Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
-    )
+    methods.hello.handle(server, handshakeAccess, (hello, { authorize }) => this.#handleHandshake(hello, authorize))
   }
 
-  #handleHandshake(body: unknown, authorize: RpcCaller['authorize']): HelloResponse {
+  #handleHandshake({ from, known, isRequested }: Hello, authorize: RpcCaller['authorize']): HelloResponse {
     const { pool, self } = this.#deps
     const local = self()
-    const { from, known, isRequested } = readHello(body)
     if (from !== undefined && from.datacenter !== local.datacenter) throw wrongDatacenter(from)
     const announced = [...known, ...(from === undefined ? [] : asServer(from))].filter(
       ({ datacenter }) => datacenter === local.datacenter,

@@ -1,15 +1,12 @@
-import { decodeAbsence, isMemberStatus } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import { byName, countMembers } from '../member-entries.js'
 import {
   memberMethods,
   type HeartbeatResponse,
   type MemberListRequest,
   type MemberListResponse,
-} from '../membership/types.js'
-import { MessageReader } from '../rpc/index.js'
+} from '../membership/membership-messages.js'
 import type { CachedMembers, Member, MemberCounts } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
@@ -24,8 +21,6 @@ export const followMs = 600_000
 const maxWaitMs = 5000
 /** The members of a sample, the share of them that a refresh replaces, and the ms between refreshes. */
 const sampling = { size: 24, replaced: 0.1, intervalMs: 300_000 }
-/** Far above any cluster. */
-const maxMembers = 65_536
 
 interface MemberListDeps {
   readonly pool: Pick<ServerPool, 'call' | 'isDown'>
@@ -138,32 +133,8 @@ export class MemberListCache implements CachedMembers {
 
   async #request(request: MemberListRequest, mayDefer: boolean): Promise<MemberListResponse> {
     const { pool, self } = this.#deps
-    const response = new MessageReader(
-      await pool.call(memberMethods.list, { node: self().name, ...request }, { mayRetry: true, mayDefer }),
-      'the list of members',
-    )
-    return {
-      revision: response.number('revision'),
-      members: response.list('members', maxMembers, readMember),
-      ...(response.has('names') && { names: response.list('names', maxMembers, String) }),
-      isPartial: response.has('isPartial'),
-    }
-  }
-}
-
-/** @throws MusterError CLUSTER_MESSAGE */
-function readMember(value: unknown): Member {
-  const reader = new MessageReader(value, 'a member')
-  const status = reader.text('status')
-  const { tags, absence: encoded } = fieldsOf(value)
-  const absence = decodeAbsence(encoded)
-  return {
-    name: reader.text('name'),
-    id: reader.text('id'),
-    address: reader.text('address'),
-    port: reader.number('port'),
-    status: isMemberStatus(status) ? status : 'alive',
-    tags: Object.fromEntries(Object.entries(fieldsOf(tags)).map(([name, text]) => [name, String(text)])),
-    ...(absence && { absence }),
+    // The server authorizes the request by its `node`.
+    const named = { node: self().name, ...request }
+    return memberMethods.list.callServer(pool, named, { mayRetry: true, mayDefer })
   }
 }

@@ -4,15 +4,16 @@ import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { SizedCache } from '../../lib/data/sized-cache.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
-import type { Duration } from '../../lib/time/duration.js'
-import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
+import { milliseconds } from '../../lib/time/duration.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { Mismatch } from '../../lib/json/decode-error.js'
+import { boolean, list, number, object, optional, withEncoder } from '../../lib/json/decoders.js'
+import { items, RpcMethod, text, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
 /*
  * Prepared queries in a client agent's DNS: the server's RPC handler, and the client's resolver with its outage cache.
  */
-
-const method = 'query/resolve'
 
 /** Maximum instances per response; more than fit in a DNS answer. */
 const maxInstances = 4096
@@ -20,6 +21,55 @@ const maxInstances = 4096
 type LocalQueries = ReturnType<typeof preparedQueries>
 type QueryResolution = Awaited<ReturnType<LocalQueries['resolve']>>
 type QueryClient = Parameters<LocalQueries['resolve']>[1]
+
+/** Checks only the outline: the instance comes from the store of a server in the same cluster. */
+function instance(value: unknown): Instance {
+  const { node, service, checks } = fieldsOf(value)
+  if (typeof node === 'object' && typeof service === 'object' && Array.isArray(checks)) return value as Instance
+  throw new Mismatch('an instance with its node, service and checks', value)
+}
+
+const foundFlag = object({ found: boolean })
+const result = object({
+  /** Whether the instances are sorted nearest first. */
+  ordered: boolean,
+  /** Whether the name is no query itself, but the DNS parent of a query's dotted name. */
+  isParent: optional(boolean),
+  isIncomplete: optional(boolean),
+  ttl: optional(value => milliseconds(number(value))),
+  datacenter: optional(text),
+  instances: items(instance, maxInstances),
+  critical: optional(list(instance, maxInstances)),
+})
+
+const encodeResolution = (found: QueryResolution): object =>
+  found === undefined
+    ? { found: false }
+    : {
+        found: true,
+        ordered: found.ordered === true,
+        ...(found.isParent === true && { isParent: true }),
+        ...(found.isIncomplete === true && { isIncomplete: true }),
+        ttl: found.ttl,
+        datacenter: found.datacenter,
+        instances: found.instances.slice(0, maxInstances),
+        critical: found.critical?.slice(0, maxInstances),
+      }
+
+const method = new RpcMethod(
+  'query/resolve',
+  object({
+    name: text,
+    agent: text,
+    client: object({
+      address: text,
+      subnet: optional(text),
+      withCritical: optional(boolean),
+      withAllCritical: optional(boolean),
+    }),
+  }),
+  withEncoder<QueryResolution>(value => (foundFlag(value).found ? result(value) : undefined), encodeResolution),
+)
 
 const queryAccess: RpcRequirements = {
   from: 'agents',
@@ -31,35 +81,15 @@ const queryAccess: RpcRequirements = {
 
 /**
  * Runs prepared queries for client agents. `queriesOf` returns the queries with `_agent` bound to the given node and
- * with results filtered for the caller. In the response, `ordered` means sorted nearest first, and `isParent` that the
- * name is no query itself but the DNS parent of a query's dotted name.
+ * with results filtered for the caller.
  */
 export function registerQueryHandler(
   server: Pick<RpcServer, 'handle'>,
   queriesOf: (nodeName: string, caller: Caller) => LocalQueries,
 ): void {
-  server.handle(method, queryAccess, async (body, { authorize }) => {
-    const request = new MessageReader(body, 'a prepared query request')
-    const client = request.object('client')
-    const found = await queriesOf(request.text('agent'), await authorize()).resolve(request.text('name'), {
-      address: client.text('address'),
-      subnet: client.optionalText('subnet'),
-      withCritical: client.has('withCritical') && client.flag('withCritical'),
-      withAllCritical: client.has('withAllCritical') && client.flag('withAllCritical'),
-    })
-    return found === undefined
-      ? { found: false }
-      : {
-          found: true,
-          ordered: found.ordered === true,
-          ...(found.isParent === true && { isParent: true }),
-          ...(found.isIncomplete === true && { isIncomplete: true }),
-          ...(found.ttl !== undefined && { ttl: found.ttl }),
-          ...(found.datacenter !== undefined && { datacenter: found.datacenter }),
-          instances: found.instances.slice(0, maxInstances),
-          ...(found.critical && { critical: found.critical.slice(0, maxInstances) }),
-        }
-  })
+  method.handle(server, queryAccess, async ({ name, agent, client }, { authorize }) =>
+    queriesOf(agent, await authorize()).resolve(name, client),
+  )
 }
 
 /** Unlike an HTTP client, a DNS client can send queries without waiting for the answers. */
@@ -90,7 +120,7 @@ interface ClientQueriesDeps {
 export function remoteQueries(deps: ClientQueriesDeps): {
   resolve(nameOrId: string, client: QueryClient, maxAge: number): Promise<QueryResolution>
 } {
-  const { pool, token, mayUseCache, clock } = deps
+  const { pool, nodeName, token, mayUseCache, clock } = deps
   const cache = new SizedCache<{ readonly result: QueryResolution; readonly at: number }>(maxCached)
   let inFlight = 0
   const fetchAndCache = async (
@@ -101,7 +131,9 @@ export function remoteQueries(deps: ClientQueriesDeps): {
     if (inFlight >= maxInFlight) throw tooManyInFlight
     inFlight++
     try {
-      const fetched = { result: await fetchResult(deps, name, client), at: clock.monotonic() }
+      const options = { timeout: 2000, mayRetry: true, token: token(), isForApplication: true }
+      const resolution = await method.callServer(pool, { name, agent: nodeName, client }, options)
+      const fetched = { result: resolution, at: clock.monotonic() }
       cache.delete(key)
       if (fetched.result !== undefined) cache.set(key, fetched, JSON.stringify(fetched.result).length)
       return fetched
@@ -128,41 +160,4 @@ export function remoteQueries(deps: ClientQueriesDeps): {
       return ((await waitAtMost(clock, fallbackMs.wait, fetching)) ?? cached() ?? (await fetching)).result
     },
   }
-}
-
-async function fetchResult(
-  { pool, nodeName, token }: ClientQueriesDeps,
-  name: string,
-  client: QueryClient,
-): Promise<QueryResolution> {
-  const response = new MessageReader(
-    await pool.call(
-      method,
-      { name, agent: nodeName, client },
-      { timeout: 2000, mayRetry: true, token: token(), isForApplication: true },
-    ),
-    'a prepared query result',
-  )
-  if (!response.flag('found')) return undefined
-  const datacenter = response.optionalText('datacenter')
-  return {
-    instances: response.list('instances', maxInstances, readInstance),
-    ordered: response.flag('ordered'),
-    ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
-    ...(datacenter !== undefined && { datacenter }),
-    ...(response.has('isParent') && { isParent: response.flag('isParent') }),
-    ...(response.has('isIncomplete') && { isIncomplete: response.flag('isIncomplete') }),
-    ...(response.has('critical') && { critical: response.list('critical', maxInstances, readInstance) }),
-  }
-}
-
-/**
- * Checks only the outline: the instance comes from the store of a server in the same cluster.
- * @throws MusterError CLUSTER_MESSAGE
- */
-function readInstance(value: unknown): Instance {
-  const { node, service, checks } = value as Partial<Instance>
-  if (typeof node !== 'object' || typeof service !== 'object' || !Array.isArray(checks))
-    throw new MusterError('CLUSTER_MESSAGE', 'an instance is missing its node, service or checks')
-  return value as Instance
 }

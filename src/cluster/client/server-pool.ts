@@ -2,8 +2,8 @@ import type { Clock } from '../../lib/async/clock.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isTimeout, isUnreachable, unreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
+import { memberMethods } from '../membership/membership-messages.js'
 import { lanAddress } from '../addresses.js'
-import { memberMethods } from '../membership/types.js'
 import { ServerSelector } from '../server-selector.js'
 import { timings, type Timings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
@@ -197,14 +197,14 @@ export class ServerPool {
   #callServer(address: string, method: string, body: unknown, callerOptions: RpcCallOptions): Promise<unknown> {
     const { rpc, token = () => '' } = this.#options
     const options = { token: token(), ...callerOptions }
-    if (method === memberMethods.heartbeat) return this.#sendHeartbeat(address, body, options)
+    if (method === memberMethods.heartbeat.name) return this.#sendHeartbeat(address, body, options)
     if (options.isContinuous !== true) return rpc.call(address, method, body, options)
     return this.#polls.run(address, options.signal, signal => rpc.call(address, method, body, { ...options, signal }))
   }
 
   async #sendHeartbeat(address: string, body: unknown, options: RpcCallOptions): Promise<unknown> {
     const { rpc } = this.#options
-    const response = await rpc.call(address, memberMethods.heartbeat, body, {
+    const response = await rpc.call(address, memberMethods.heartbeat.name, body, {
       onClusterId: this.#setClusterId,
       ...options,
     })

@@ -6,9 +6,11 @@ import { errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isUuid } from '../../lib/text/uuid.js'
-import { readServer } from '../server-messages.js'
+import { list } from '../../lib/json/decoders.js'
 import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
+import { serverInfo } from '../agent-info.js'
+import { readMessage } from '../rpc/index.js'
 
 export interface KnownCluster {
   readonly servers: readonly ServerInfo[]
@@ -79,12 +81,12 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
 
 function readServers(file: string, log: Logger): KnownCluster {
   try {
-    const list: unknown = JSON.parse(readSmallFile(file) ?? '[]')
-    const entries: readonly unknown[] = Array.isArray(list) ? list : []
+    const content: unknown = JSON.parse(readSmallFile(file) ?? '[]')
+    const entries: readonly unknown[] = Array.isArray(content) ? content : []
     const { leaseMs, clusterId } = fieldsOf(entries[0])
     const isValid = typeof leaseMs === 'number' && leaseMs >= shortestTimings.leaseMs
     return {
-      servers: entries.map(readServer),
+      servers: readMessage('its content', list(serverInfo), entries),
       leaseMs: isValid ? leaseMs : undefined,
       ...(typeof clusterId === 'string' && isUuid(clusterId) && { clusterId }),
     }

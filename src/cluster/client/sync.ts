@@ -11,15 +11,8 @@ import {
   type SyncRequest,
   type SyncTarget,
 } from '../../catalog/index.js'
-import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
-import {
-  encodeCauses,
-  readCauses,
-  readChanges,
-  readSyncRejections,
-  readRemoteNode,
-  syncMethods,
-} from './sync-messages.js'
+import type { RpcRequirements, RpcServer } from '../rpc/index.js'
+import { encodeCauses, readCauses, syncMethods } from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 
 /*
@@ -35,17 +28,22 @@ const timeoutMs = 15_000
 /** Syncs a client agent's entries to the datacenter's servers. Rejects with CLUSTER_NO_SERVERS if none is known. */
 export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   return {
-    read: async (node, token) =>
-      readRemoteNode(
-        await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRetry: true, mayDefer: true, token }),
-      ),
+    read: async (node, token) => {
+      const options = { timeout: timeoutMs, mayRetry: true, mayDefer: true, token }
+      const contents = await syncMethods.read.callServer(pool, { node }, options)
+      return { ...contents, node: contents.node ?? undefined }
+    },
     write: async (changes, token, causeOf = () => undefined) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
       const denials: DeniedSyncEntry[] = []
       for (const batch of batches(changes, batchSize)) {
         const message = { ...batch, ...encodeCauses(batch, causeOf) }
-        const response = await pool.call(syncMethods.write, message, { timeout: timeoutMs, mayRetry: true, token })
-        denials.push(...readSyncRejections(response))
+        const response = await syncMethods.write.callServer(pool, message, {
+          timeout: timeoutMs,
+          mayRetry: true,
+          token,
+        })
+        denials.push(...response.denials)
       }
       return denials
     },
@@ -140,14 +138,13 @@ export function registerSyncHandlers(
   catalog: CatalogReads & CatalogWrites,
   onDenied?: (denied: NonNullable<DeniedSyncEntry['denied']>) => void,
 ): void {
-  server.handle(syncMethods.read, readAccess, async (body, { authorize }) => {
-    const node = new MessageReader(body, 'a node request').text('node')
+  syncMethods.read.handle(server, readAccess, async ({ node }, { authorize }) => {
     await catalog.barrier()
     const { node: found = null, ...contents } = nodeContents(catalog, node, await authorize())
     return { ...contents, node: found }
   })
-  server.handle(
-    syncMethods.write,
+  syncMethods.write.handle(
+    server,
     {
       from: 'agents',
       requires: {
@@ -158,14 +155,17 @@ export function registerSyncHandlers(
       bodyLimit: writeBodyLimit,
       rejectDuringFailover: true,
     },
-    async (body, { authorize, address }) => {
-      const changes = readChanges(body)
+    async ({ causes, ...changes }, { authorize, address }) => {
       const caller = await authorize()
-      const cause = syncCause(readCauses(body), { accessor: caller.token?.accessor, address, agent: changes.node.node })
+      const cause = syncCause(readCauses(causes), {
+        accessor: caller.token?.accessor,
+        address,
+        agent: changes.node.node,
+      })
       const { writes, revision, denials } = await pushNode(catalog, changes, undefined, caller, cause)
       for (const { denied } of denials) if (denied !== undefined) onDenied?.(denied)
-      // `refused` is the wire name of the denials. Their error objects stay on this server.
-      return { writes, revision, refused: denials.map(({ denied: _denied, ...denial }) => denial) }
+      // The error objects stay on this server.
+      return { writes, revision, denials: denials.map(({ denied: _denied, ...denial }) => denial) }
     },
   )
 }

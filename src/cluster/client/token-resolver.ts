@@ -1,12 +1,20 @@
-import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../policy/index.js'
+import { AuthorizerCache, type DefaultPolicy } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
-import type { NodeBinding } from '../../model/acl/node-binding.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
 import { SizedCache } from '../../lib/data/sized-cache.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
-import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
+import {
+  boolean,
+  number,
+  object,
+  oneOf,
+  optional,
+  orElse,
+  string,
+  type DecodedObject,
+} from '../../lib/json/decoders.js'
+import { items, noFields, RpcMethod, text, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
 /*
@@ -14,31 +22,38 @@ import type { ServerPool } from './server-pool.js'
  * about a token: its permissions, or that it is unknown. The down policy is Consul's `acl.down_policy`.
  */
 
-/** A server's description of a token, with everything another agent needs to make the same ACL decisions. */
-export interface DescribedToken {
+/** Far more rule sets than any token has. */
+const maxParts = 10_000
+
+export const describedTokenFields = {
   /** Undefined for anonymous callers until the built-in ACL objects exist. */
-  readonly accessor: string | undefined
+  accessor: optional(text),
   /** Unix time in ms. */
-  readonly expires?: number
-  readonly binding?: NodeBinding
-  readonly defaultPolicy: DefaultPolicy
+  expires: optional(number),
+  binding: optional(object({ node: text, datacenter: text, isLocal: boolean })),
+  defaultPolicy: (value: unknown): DefaultPolicy => (text(value) === 'allow' ? 'allow' : 'deny'),
   /** The rules that apply to the token, from which its authorizer is compiled. */
-  readonly parts: readonly PolicySource[]
+  parts: items(
+    object({ id: string, policy: string, rules: string, language: orElse(oneOf('legacy'), 'current') }),
+    maxParts,
+  ),
 }
 
-const method = 'acl/token'
+/** A server's description of a token, with everything another agent needs to make the same ACL decisions. */
+export type DescribedToken = DecodedObject<typeof describedTokenFields>
+
+const method = new RpcMethod('acl/token', noFields, object(describedTokenFields))
 const tokenAccess: RpcRequirements = {
   from: 'agents',
   requires: { checkedByHandler: 'any token may query its own permissions' },
   filtersBy: 'nothing',
   rejectDuringFailover: true,
 }
-/** Far more rule sets than any token has. */
-const maxParts = 10_000
 
 /** Registers the RPC that returns the calling token's permissions to client agents. */
 export function registerTokenHandler(server: RpcServer, describe: (secret: string) => unknown): void {
-  server.handle(method, tokenAccess, async (_body, { authorize }) => describe((await authorize()).secret))
+  // A server of a secondary datacenter relays the primary's response unread.
+  server.handle(method.name, tokenAccess, async (_body, { authorize }) => describe((await authorize()).secret))
 }
 
 export interface RemoteTokenResolverDeps {
@@ -242,9 +257,8 @@ export class RemoteTokenResolver {
       return { resolution, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
     }
     try {
-      const described = readDescribedToken(
-        await pool.call(method, {}, { timeout: timeoutMs, mayRetry: true, token: secret, isForApplication: true }),
-      )
+      const options = { timeout: timeoutMs, mayRetry: true, token: secret, isForApplication: true }
+      const described = await method.callServer(pool, {}, options)
       this.serversAllow = described.defaultPolicy === 'allow'
       const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
       this.#store(
@@ -291,28 +305,3 @@ export class RemoteTokenResolver {
 
 /** Whether the error is a server's resolution of the token rather than a failed lookup. */
 const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
-
-/** @throws MusterError CLUSTER_MESSAGE */
-export function readDescribedToken(body: unknown): DescribedToken {
-  const response = new MessageReader(body, 'a token description')
-  return {
-    accessor: response.optionalText('accessor'),
-    ...(response.has('expires') && { expires: response.number('expires') }),
-    ...(response.has('binding') && { binding: readBinding(response.object('binding')) }),
-    defaultPolicy: response.text('defaultPolicy') === 'allow' ? 'allow' : 'deny',
-    parts: response.list('parts', maxParts, readPart),
-  }
-}
-
-const readBinding = (binding: MessageReader): NodeBinding => ({
-  node: binding.text('node'),
-  datacenter: binding.text('datacenter'),
-  isLocal: binding.flag('isLocal'),
-})
-
-function readPart(value: unknown): PolicySource {
-  const { id, policy, rules, language } = fieldsOf(value)
-  if (typeof id !== 'string' || typeof policy !== 'string' || typeof rules !== 'string')
-    throw new MusterError('CLUSTER_MESSAGE', 'a policy of a token is missing its rules', { status: 400 })
-  return { id, policy, rules, language: language === 'legacy' ? 'legacy' : 'current' }
-}

@@ -1,6 +1,6 @@
 import { chunks } from '../../lib/data/chunks.js'
-import { MusterError } from '../../lib/errors.js'
-import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
+import { boolean, object, orElse, string } from '../../lib/json/decoders.js'
+import { items, RpcMethod, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import { openToAgents } from '../rpc-requirements.js'
 import type { ServerPool } from './server-pool.js'
 
@@ -20,7 +20,11 @@ export const maxTokensPerLookup = 128
 const maxConcurrentLookups = 16
 const timeoutMs = 10_000
 
-const method = 'acl/unknown-tokens'
+const method = new RpcMethod(
+  'acl/unknown-tokens',
+  object({ secrets: items(string, maxTokensPerLookup) }),
+  object({ areUnknown: items(orElse(boolean, false), maxTokensPerLookup) }),
+)
 /** The agent's own token may be among the unknown ones, so the RPC cannot require it. */
 const access: RpcRequirements = { ...openToAgents, rejectDuringFailover: true }
 
@@ -34,20 +38,12 @@ export const lookUpLocally =
   }
 
 export function registerUnknownTokensHandler(server: RpcServer, areUnknown: AreTokensUnknown): void {
-  server.handle(method, access, async body => {
-    const secrets = new MessageReader(body, 'a list of tokens').list('secrets', maxTokensPerLookup, readSecret)
-    return { areUnknown: await areUnknown(secrets) }
-  })
+  method.handle(server, access, async ({ secrets }) => ({ areUnknown: await areUnknown(secrets) }))
 }
 
 export const lookUpAtServer =
   (pool: Pick<ServerPool, 'call'>): AreTokensUnknown =>
   async secrets => {
-    const response = await pool.call(method, { secrets }, { timeout: timeoutMs, mayRetry: true, mayDefer: true })
-    return new MessageReader(response, 'the states of tokens').list('areUnknown', secrets.length, item => item === true)
+    const response = await method.callServer(pool, { secrets }, { timeout: timeoutMs, mayRetry: true, mayDefer: true })
+    return response.areUnknown.slice(0, secrets.length)
   }
-
-function readSecret(value: unknown): string {
-  if (typeof value === 'string') return value
-  throw new MusterError('CLUSTER_MESSAGE', 'a token in a list of tokens is not a string', { status: 400 })
-}

@@ -11,10 +11,11 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { maxNodeBytes } from '../../model/catalog/name-limits.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcServer } from '../rpc/index.js'
+import { anything } from '../../lib/json/decoders.js'
+import { RpcMethod, type RpcServer } from '../rpc/index.js'
 
 /** The RPC that an agent uses to send its coordinate to a server. */
-export const updateMethod = 'coordinate/update'
+export const updateMethod = new RpcMethod('coordinate/update', readUpdate, anything)
 
 export interface CoordinateBatchOptions {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
@@ -76,19 +77,17 @@ export function createCoordinateBatch({ catalog, server, clock, log }: Coordinat
     pending.set(name, update)
     schedule()
   }
-  server.handle(
-    updateMethod,
+  updateMethod.handle(
+    server,
     {
       from: 'agents',
       requires: { checkedByHandler: 'node:write, by the name of the node as it is registered' },
       filtersBy: 'nothing',
       bodyLimit: 16 * 1024,
     },
-    async (body, { authorize }) => {
-      const update = readUpdate(body)
+    async (update, { authorize }) => {
       authorizeNodeWrite(await authorize(), catalog, update.node)
       add(update)
-      return undefined
     },
   )
   return {

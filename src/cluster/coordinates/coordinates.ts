@@ -5,8 +5,9 @@ import { readCoordinate, rawRoundTrip, type Coordinate } from '../../model/catal
 import { errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcClient, RpcServer } from '../rpc/index.js'
+import { RpcMethod, type RpcClient, type RpcServer } from '../rpc/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
+import { anything } from '../../lib/json/decoders.js'
 import { openToAgents } from '../rpc-requirements.js'
 import type { Member } from '../types.js'
 import { Neighbors } from './neighbors.js'
@@ -63,7 +64,7 @@ export interface Coordinates {
 }
 
 /** The RPC whose round trip is measured. It returns the callee's coordinate, or null if it has none. */
-const pingMethod = 'coordinate/ping'
+const pingMethod = new RpcMethod('coordinate/ping', anything, value => readCoordinate(value) ?? null)
 
 /**
  * Times are in ms. The first `firstMeasures` measurements use the interval `first`, so that a new agent has a
@@ -104,7 +105,7 @@ class CoordinateTracker implements Coordinates {
       },
     })
     // No permission is needed: anyone who can reach this agent can already measure the round trip.
-    server.handle(pingMethod, { ...openToAgents, bodyLimit: 1024 }, () => Promise.resolve(this.local ?? null))
+    pingMethod.handle(server, { ...openToAgents, bodyLimit: 1024 }, () => this.local ?? null)
   }
 
   get local(): Coordinate | undefined {
@@ -142,8 +143,8 @@ class CoordinateTracker implements Coordinates {
     if (peer === undefined) return
     // Failures count too: an agent that cannot reach its peers must not try every second forever.
     this.#measurements++
-    const ping = (): Promise<unknown> =>
-      client.call(hostPort(peer.address, peer.port), pingMethod, undefined, {
+    const ping = () =>
+      pingMethod.call(client, hostPort(peer.address, peer.port), undefined, {
         timeout: measureTiming.timeout,
         signal: this.#closed.signal,
       })
@@ -151,11 +152,9 @@ class CoordinateTracker implements Coordinates {
       // The first ping opens the connection, so it does not count as a measurement.
       await ping()
       const before = clock.monotonic()
-      const response = await ping()
+      const other = await ping()
       const elapsedMs = clock.monotonic() - before
-      const other = readCoordinate(response)
-      if (other === undefined) return
-      this.#estimator.observe(peer.id, elapsedMs / 1000, other)
+      if (other !== null) this.#estimator.observe(peer.id, elapsedMs / 1000, other)
     } catch (error) {
       log.debug('failed to measure round-trip time', { peer: peer.name, error: errorMessage(error) })
     }

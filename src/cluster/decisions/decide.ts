@@ -1,26 +1,17 @@
 import type { CatalogReads } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
-import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
+import { readMessage, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import { seal, unseal } from '../sealing.js'
 import {
   challengeContext,
   decisionContext,
   decisionMethods,
-  longText,
-  type DecidedRequest,
+  openedChallenge,
   type Decision,
+  type DecisionRequest,
   type Grants,
 } from './messages.js'
-
-export interface DecisionRequest extends DecidedRequest {
-  readonly nodeId: string
-  /** Sealed by the client agent that has `nodeId`. */
-  readonly challenge: string
-}
-
-/** The challenge names every overridden service of an agent. This many fit into the headers of a request. */
-const maxServices = 10_000
 
 const decideAccess: RpcRequirements = {
   from: 'agents',
@@ -33,16 +24,9 @@ export function registerDecisionHandler(
   server: Pick<RpcServer, 'handle'>,
   catalog: Pick<CatalogReads, 'members'>,
 ): void {
-  server.handle(decisionMethods.decide, decideAccess, async (body, { authorize }) => {
-    const reader = new MessageReader(body, 'a request for a decision')
-    const request = {
-      nodeId: reader.text('nodeId'),
-      method: reader.text('method'),
-      target: longText(body, 'target'),
-      challenge: longText(body, 'challenge'),
-    }
-    return { decision: decide(catalog, await authorize(), request) }
-  })
+  decisionMethods.decide.handle(server, decideAccess, async (request, { authorize }) => ({
+    decision: decide(catalog, await authorize(), request),
+  }))
 }
 
 /**
@@ -62,14 +46,14 @@ export function decide(
       status: 503,
       hint: 'it may have just restarted; try again, or send the request directly to that agent',
     })
-  const challenge = new MessageReader(opened, 'a challenge')
+  const challenge = readMessage('a challenge', openedChallenge, opened)
   const isWrite = request.method !== 'GET' && request.method !== 'HEAD'
   const decision: Decision = {
-    nonce: challenge.text('nonce'),
+    nonce: challenge.nonce,
     accessor: token?.accessor,
     binding: authorizer.binding,
     nodes: grantsOn(authorizer, 'node', [info.name], isWrite),
-    services: grantsOn(authorizer, 'service', challenge.list('services', maxServices, String), isWrite),
+    services: grantsOn(authorizer, 'service', challenge.services, isWrite),
   }
   return seal(probeKey, decisionContext(request.nodeId, request), decision)
 }

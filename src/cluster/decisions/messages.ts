@@ -1,7 +1,7 @@
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { NodeBinding } from '../../model/acl/node-binding.js'
-import { invalidMessage } from '../rpc/index.js'
 import type { SealContext } from '../sealing.js'
+import { object, string, type Decoded } from '../../lib/json/decoders.js'
+import { items, RpcMethod, text } from '../rpc/index.js'
 
 /*
  * A request for a client agent that another agent has received (`?node=`) does not carry the caller's token:
@@ -13,12 +13,21 @@ import type { SealContext } from '../sealing.js'
  * Both messages are sealed with the client agent's probe key.
  */
 
+const decisionRequest = object({
+  nodeId: text,
+  method: text,
+  target: string,
+  /** Sealed by the client agent that has `nodeId`. */
+  challenge: string,
+})
+export type DecisionRequest = Decoded<typeof decisionRequest>
+
 export const decisionMethods = {
   /** To the client agent. */
-  challenge: 'acl/challenge',
+  challenge: new RpcMethod('acl/challenge', object({ id: string }), object({ challenge: string })),
   /** To a server, with the caller's token. */
-  decide: 'acl/decide',
-} as const
+  decide: new RpcMethod('acl/decide', decisionRequest, object({ decision: string })),
+}
 
 export const decisionHeader = 'muster-decision'
 
@@ -28,11 +37,15 @@ export interface DecidedRequest {
   readonly target: string
 }
 
-export interface Challenge {
-  readonly nonce: string
+/** The challenge names every overridden service of an agent. This many fit into the headers of a request. */
+const maxServices = 10_000
+
+export const openedChallenge = object({
+  nonce: text,
   /** The names of the services that the request may concern. */
-  readonly services: readonly string[]
-}
+  services: items(String, maxServices),
+})
+export type Challenge = Decoded<typeof openedChallenge>
 
 /** What the caller may do in one request. */
 export interface Decision {
@@ -55,13 +68,3 @@ export const decisionContext = (nodeId: string, { method, target }: DecidedReque
   method,
   target,
 ]
-
-/**
- * Reads a string of any length, such as a sealed message.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function longText(body: unknown, name: string): string {
-  const value = fieldsOf(body)[name]
-  if (typeof value !== 'string') throw invalidMessage(`a message about a decision has no string '${name}'`)
-  return value
-}

@@ -7,8 +7,7 @@ import { upstreamRoute } from '../client/upstreams.js'
 import type { ServerPool } from '../client/server-pool.js'
 import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
 import type { Member, Membership } from '../types.js'
-import type { DecisionRequest } from './decide.js'
-import { decisionHeader, decisionMethods, longText, type DecidedRequest } from './messages.js'
+import { decisionHeader, decisionMethods, type DecidedRequest, type DecisionRequest } from './messages.js'
 
 /** The agent of another node, as the destination of a request. */
 export interface NodeAgent {
@@ -60,7 +59,7 @@ async function challengeOf(
   id: string,
 ): Promise<string | undefined> {
   try {
-    return longText(await agentRpc.call(hostPort(address, port), decisionMethods.challenge, { id }), 'challenge')
+    return (await decisionMethods.challenge.call(agentRpc, hostPort(address, port), { id })).challenge
   } catch (error) {
     if (isUnreachable(error)) return undefined
     // That agent may be hostile, so it does not get to choose the status or the text of the error.
@@ -77,10 +76,8 @@ export const decideRemotely =
   (pool: Pick<ServerPool, 'call'>): NodeAgentDeps['decide'] =>
   async (secret, request) => {
     try {
-      return longText(
-        await pool.call(decisionMethods.decide, request, { token: secret, mayRetry: true, isForApplication: true }),
-        'decision',
-      )
+      const options = { token: secret, mayRetry: true, isForApplication: true }
+      return (await decisionMethods.decide.callServer(pool, request, options)).decision
     } catch (error) {
       if (isUnreachable(error) || errorCode(error) === 'CLUSTER_NO_SERVERS')
         throw new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', {

@@ -11,7 +11,6 @@ import {
   challengeContext,
   decisionContext,
   decisionMethods,
-  longText,
   type Challenge,
   type DecidedRequest,
   type Decision,
@@ -39,9 +38,9 @@ export class DecisionVerifier {
 
   constructor(server: Pick<RpcServer, 'handle'>, deps: DecisionVerifierDeps) {
     this.#deps = deps
-    server.handle(decisionMethods.challenge, openToAgents, body =>
-      Promise.resolve({ challenge: deps.aclsEnabled ? this.#challenge(longText(body, 'id')) : '' }),
-    )
+    decisionMethods.challenge.handle(server, openToAgents, ({ id }) => ({
+      challenge: deps.aclsEnabled ? this.#challenge(id) : '',
+    }))
   }
 
   /**

@@ -3,7 +3,7 @@ import type { MemberRecord } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
-import { readDenialsByToken, denialMethods } from './denial-messages.js'
+import { denialMethods, fromSentDenials } from './denial-messages.js'
 
 /** ACL denials on all agents of a datacenter in the last hour. */
 export interface CollectedDenials {
@@ -40,9 +40,8 @@ export async function collectDenials(
   const fetchDenials = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<DenialsByAccessor> => {
     try {
       if (state !== 'failed') {
-        const body = accessor === undefined ? {} : { accessor }
-        const response = await rpc.call(lanAddress(info), denialMethods.list, body, { timeout: timeoutMs })
-        return readDenialsByToken(response, clock.now())
+        const { holders } = await denialMethods.list.call(rpc, lanAddress(info), { accessor }, { timeout: timeoutMs })
+        return new Map(holders.map(holder => [holder.accessor, fromSentDenials(holder.denials, clock.now())]))
       }
     } catch {
       // The server is listed as unresponsive below, whatever the cause.

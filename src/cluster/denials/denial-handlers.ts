@@ -1,12 +1,11 @@
 import type { DenialTracker } from '../../policy/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { RpcRequirements, RpcServer } from '../rpc/index.js'
-import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
+import { denialMethods, fromSentDenials, toSentDenials } from './denial-messages.js'
 
 /*
  * A denial records that a request was rejected because its ACL token lacked a permission. Servers collect denials so
- * that an operator can see what a token is missing. On the wire, `holders` are tokens and `refused` their denials.
+ * that an operator can see what a token is missing.
  */
 
 /**
@@ -26,17 +25,14 @@ const listAccess: RpcRequirements = {
 
 /** Registers the RPCs that receive denials from client agents and list them for other servers. */
 export function registerDenialHandlers(server: RpcServer, denials: DenialTracker, clock: Clock): void {
-  server.handle(denialMethods.report, reportAccess, async (body, { authorize }) => {
+  denialMethods.report.handle(server, reportAccess, async (report, { authorize }) => {
     const { token } = await authorize()
-    const reported = readDenials(body, clock.now())
-    if (token !== undefined) denials.addReported(token.accessor, reported)
-    return {}
+    if (token !== undefined) denials.addReported(token.accessor, fromSentDenials(report.denials, clock.now()))
   })
-  server.handle(denialMethods.list, listAccess, body => {
-    const { accessor: requested } = fieldsOf(body)
+  denialMethods.list.handle(server, listAccess, ({ accessor: requested }) => {
     const holders = [...denials.recent()]
       .filter(([accessor]) => requested === undefined || accessor === requested)
-      .map(([accessor, records]) => ({ accessor, refused: encodeDenials(records, clock.now()) }))
-    return Promise.resolve({ holders })
+      .map(([accessor, records]) => ({ accessor, denials: toSentDenials(records, clock.now()) }))
+    return { holders }
   })
 }

@@ -1,15 +1,21 @@
-import { maxNameLength, maxDenialsPerToken, type DenialRecord, type DenialsByAccessor } from '../../policy/index.js'
-import type { Access, Resource } from '../../model/acl/access.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
-import { invalidMessage, MessageReader } from '../rpc/index.js'
+import { maxNameLength, maxDenialsPerToken, type DenialRecord } from '../../policy/index.js'
+import type { Resource } from '../../model/acl/access.js'
+import {
+  boolean,
+  checked,
+  number,
+  object,
+  oneOf,
+  optional,
+  renamed,
+  string,
+  type Decoded,
+} from '../../lib/json/decoders.js'
+import { done, items, RpcMethod, text } from '../rpc/index.js'
 
 /*
- * The wire format of ACL denials: which permission a token lacked, how often and when. The field `refused` lists the
- * denials of one token, and `holders` has one such list for each token.
+ * The wire format of ACL denials: which permission a token lacked, how often and when.
  */
-
-/** `report`: a client agent sends the calling token's denials. `list`: a server returns those that it knows of. */
-export const denialMethods = { report: 'refusals/report', list: 'refusals/list' } as const
 
 /** Maximum tokens per response; more than a server tracks. */
 const maxHolders = 1000
@@ -18,40 +24,6 @@ const maxHolders = 1000
  * hour.
  */
 const maxCount = 1e9
-
-/** Wire format of a denial. `ago` is its age in ms, because clocks differ between agents. */
-type WireDenial = Omit<DenialRecord['permission'], 'name'> & {
-  readonly name?: string
-  readonly count: number
-  readonly ago: number
-}
-
-export const encodeDenials = (denials: readonly DenialRecord[], now: number): readonly WireDenial[] =>
-  denials.map(({ permission: { name, ...lacked }, count, last }) => ({
-    ...lacked,
-    ...(name !== undefined && { name }),
-    count,
-    ago: Math.max(0, now - last),
-  }))
-
-/**
- * Parses another agent's denials for one token.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export const readDenials = (body: unknown, now: number): readonly DenialRecord[] =>
-  new MessageReader(body, 'a denial report').list('refused', maxDenialsPerToken, item => readDenial(item, now))
-
-/**
- * Parses the response to `denialMethods.list`.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export const readDenialsByToken = (body: unknown, now: number): DenialsByAccessor =>
-  new Map(
-    new MessageReader(body, 'the denials of a server').list('holders', maxHolders, item => [
-      new MessageReader(item, 'a token holder').text('accessor'),
-      readDenials(item, now),
-    ]),
-  )
 
 /** All ACL resources. The record type makes the list exhaustive. */
 const resources: Readonly<Record<Resource, true>> = {
@@ -68,21 +40,44 @@ const resources: Readonly<Record<Resource, true>> = {
   service: true,
   session: true,
 }
-const accesses: Readonly<Record<Access, true>> = { read: true, list: true, write: true }
 
-function readDenial(value: unknown, now: number): DenialRecord {
-  const reader = new MessageReader(value, 'a refusal')
-  const { resource, access, name } = fieldsOf(value)
-  if (!isOneOf(resources, resource) || !isOneOf(accesses, access))
-    throw invalidMessage('a refusal has an unknown resource or access level')
-  if (name !== undefined && (typeof name !== 'string' || name.length > maxNameLength))
-    throw invalidMessage('a refusal has an invalid name')
-  return {
-    permission: { resource, access, name, isPrefix: reader.flag('isPrefix') },
-    count: Math.min(maxCount, Math.max(1, Math.floor(reader.number('count')))),
-    last: now - Math.max(0, reader.number('ago')),
-  }
+const isResource = (word: string): word is Resource => Object.hasOwn(resources, word)
+
+const sentDenial = object({
+  resource: oneOf(...Object.keys(resources).filter(isResource)),
+  access: oneOf('read', 'list', 'write'),
+  isPrefix: boolean,
+  name: optional(checked(string, 'a valid name', name => name.length <= maxNameLength)),
+  count: number,
+  /** Its age in ms, because clocks differ between agents. */
+  ago: number,
+})
+type SentDenial = Decoded<typeof sentDenial>
+
+const denials = renamed('refused', items(sentDenial, maxDenialsPerToken))
+
+export const denialMethods = {
+  /** A client agent sends the denials of the calling token. */
+  report: new RpcMethod('refusals/report', object({ denials }), done),
+  /** A server returns the denials that it knows of, for one token or for each. */
+  list: new RpcMethod(
+    'refusals/list',
+    object({ accessor: optional(string) }),
+    object({ holders: items(object({ accessor: text, denials }), maxHolders) }),
+  ),
 }
 
-const isOneOf = <Word extends string>(words: Readonly<Record<Word, true>>, value: unknown): value is Word =>
-  typeof value === 'string' && Object.hasOwn(words, value)
+export const toSentDenials = (records: readonly DenialRecord[], now: number): readonly SentDenial[] =>
+  records.map(({ permission: { name, ...lacked }, count, last }) => ({
+    ...lacked,
+    name,
+    count,
+    ago: Math.max(0, now - last),
+  }))
+
+export const fromSentDenials = (sent: readonly SentDenial[], now: number): readonly DenialRecord[] =>
+  sent.map(({ resource, access, name, isPrefix, count, ago }) => ({
+    permission: { resource, access, name, isPrefix },
+    count: Math.min(maxCount, Math.max(1, Math.floor(count))),
+    last: now - Math.max(0, ago),
+  }))

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { isUnreachable } from '../rpc/index.js'
 import type { ServerPool } from '../client/server-pool.js'
-import { denialMethods, encodeDenials } from './denial-messages.js'
+import { denialMethods, toSentDenials } from './denial-messages.js'
 
 export interface DenialReporterDeps {
   readonly pool: Pick<ServerPool, 'call'>
@@ -78,9 +78,8 @@ export class DenialReporter {
       const token = secretOf(accessor)
       if (token === undefined) continue
       try {
-        // `refused` is the wire name of the denials.
-        const body = { refused: encodeDenials(denials, clock.now()) }
-        if (isReachable) await pool.call(denialMethods.report, body, { token })
+        const body = { denials: toSentDenials(denials, clock.now()) }
+        if (isReachable) await denialMethods.report.callServer(pool, body, { token })
       } catch (error) {
         // Do not retry a report that a server rejected.
         if (isUnreachable(error)) isReachable = false

@@ -9,9 +9,9 @@ import type { EncryptionKey } from '../../lib/tls/index.js'
 import type { ClusterSettings, EnrollmentGrant } from '../../model/acl/enrollment.js'
 import { joinSecretHash } from '../../model/acl/join-string.js'
 import { lanAddress } from '../addresses.js'
-import type { EnrollmentHandler } from '../rpc/index.js'
+import { readMessage, type EnrollmentHandler } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
-import { readEnrollmentRequest, type EnrollmentRequest } from './messages.js'
+import { enrollmentRequest, type EnrollmentRequest } from './messages.js'
 
 export interface EnrollmentHandlerDeps {
   readonly catalog: Pick<Catalog, 'loaded' | 'joinTokens' | 'barrier' | 'execute'>
@@ -39,7 +39,7 @@ export function enrollmentHandler(deps: EnrollmentHandlerDeps): EnrollmentHandle
   const queue = new PQueue({ concurrency: 1 })
   const rejections = new DeduplicatingLog(log, clock)
   const handle = async (body: unknown, address: string): Promise<EnrollmentGrant> => {
-    const request = readEnrollmentRequest(body)
+    const request = readMessage('the request to enroll', enrollmentRequest, body)
     const hash = joinSecretHash(request.secret)
     deps.key()
     if (!catalog.loaded) throw new MusterError('NOT_READY', 'this server has not joined its cluster', { status: 503 })

@@ -3,11 +3,12 @@ import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { pause } from '../../lib/async/pause.js'
+import { object } from '../../lib/json/decoders.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { EnrollmentGrant } from '../../model/acl/enrollment.js'
 import { joinAddresses } from '../join.js'
-import { callEnrollment, MessageReader } from '../rpc/index.js'
-import { readEnrollmentGrant, type EnrollmentRequest } from './messages.js'
+import { callEnrollment, readMessage } from '../rpc/index.js'
+import { grantFields, type EnrollmentRequest } from './messages.js'
 
 export interface EnrollmentTargets {
   /** `host[:port]`. */
@@ -50,7 +51,7 @@ export function requestEnrollment(
     await pause(clock, Math.min(started++, maxHeadStarts) * headStartMs, signal)
     try {
       const { result, localAddress } = await callEnrollment(address, { ca, body: request, signal, clock })
-      outcome.resolve({ ...readEnrollmentGrant(new MessageReader(result, address)), address: localAddress })
+      outcome.resolve({ ...readMessage(address, object(grantFields), result), address: localAddress })
     } catch (error) {
       if (error instanceof MusterError && isDecision(error)) outcome.reject(error)
       if (error instanceof MusterError) hint ??= error.hint

@@ -4,14 +4,14 @@ import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { pause } from '../../lib/async/pause.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { revision } from '../../store/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcCallOptions, RpcServer } from '../rpc/index.js'
+import { RpcMethod, type RpcServer, type ServerCaller } from '../rpc/index.js'
 import { delayToSlot } from '../heartbeat-slots.js'
 import type { EventFeed } from './event-log.js'
 import { isAborted } from '../../lib/async/light-signal.js'
+import { ifValid, integer, number, object, orElse, string } from '../../lib/json/decoders.js'
 
 /*
  * How user events (`/v1/event/fire`) reach every agent: they are written to the catalog, which servers watch and client
@@ -19,7 +19,11 @@ import { isAborted } from '../../lib/async/light-signal.js'
  */
 
 /** The long-poll RPC that a client agent uses to get events from a server. */
-const sinceMethod = 'event/since'
+const sinceMethod = new RpcMethod(
+  'event/since',
+  object({ since: ifValid(integer), node: orElse(string, '') }),
+  object({ revision: number, events: readEvents }),
+)
 
 /** The duration of a long poll, in ms. */
 const maxPollMs = 55_000
@@ -66,8 +70,8 @@ export function serveEvents(
   clock: Clock,
   onDisconnect: (node: string) => void,
 ): void {
-  server.handle(
-    sinceMethod,
+  sinceMethod.handle(
+    server,
     {
       from: 'agents',
       requires: {
@@ -77,22 +81,19 @@ export function serveEvents(
       bodyLimit: 1024,
       rejectDuringFailover: true,
     },
-    async (body, { aborted, authorize }) => {
+    async ({ since, node }, { aborted, authorize }) => {
       await authorize()
-      const { since, node } = fieldsOf(body)
       // On the first request, return only the revision to start from. Do the same if the agent's revision is ahead of
       // this store, which must then be a new one.
-      if (typeof since !== 'number' || !Number.isSafeInteger(since) || since > catalog.revision)
-        return { revision: catalog.revision, events: [] }
+      if (since === undefined || since > catalog.revision) return { revision: catalog.revision, events: [] }
       const from = revision(since)
       // In a large cluster, polls are timed to end together, so that the server wakes less often.
       const pollMs = delayToSlot(maxPollMs, clock.monotonic(), catalog.members.count)
       await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
       const caller = await authorize()
-      const nodeName = typeof node === 'string' ? node : ''
       // A caller with node:write counts as that node's agent and gets all events, as in Consul's gossip.
-      const isNodeAgent = caller.authorizer.allows('node', 'write', nodeName)
-      if (aborted.aborted && isNodeAgent) onDisconnect(nodeName)
+      const isNodeAgent = caller.authorizer.allows('node', 'write', node)
+      if (aborted.aborted && isNodeAgent) onDisconnect(node)
       const aclFilter = isNodeAgent ? unfiltered : AclFilter.of(caller, eventResources)
       const events = aclFilter.of(catalog.events.since(from), ({ name }) => aclFilter.canRead('event', name))
       return { revision: catalog.revision, events }
@@ -102,7 +103,7 @@ export function serveEvents(
 
 export interface ServerFeedDeps {
   /** Sends an RPC to any server. */
-  readonly call: (method: string, body: unknown, options: RpcCallOptions) => Promise<unknown>
+  readonly call: ServerCaller['call']
   /** Waits after this many consecutive failures. */
   readonly backOff: (failures: number, signal: AbortSignal) => Promise<void>
   readonly node: string
@@ -135,15 +136,13 @@ async function pollServer(
         mayRetry: true,
         mayDefer: true,
       }
-      const response = await call(sinceMethod, { since, node }, options)
-      const { revision: at, events } = fieldsOf(response)
-      if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
+      const { revision: at, events } = await sinceMethod.callServer({ call }, { since, node }, options)
       failures = 0
       // Avoids a busy loop if the server returns at once without progress.
       if (since === at) await pause(clock, 10, closed)
       since = at
       // A server that lags behind the previous one repeats some events.
-      for (const event of readEvents(events))
+      for (const event of events)
         if (!seen.has(event.id)) {
           seen.add(event.id)
           listener(event)

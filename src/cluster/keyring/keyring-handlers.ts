@@ -2,7 +2,7 @@
 
 import type { RpcServer } from '../rpc/index.js'
 import type { Keyring } from '../../lib/tls/index.js'
-import { keyringMethods, keyringRequirements, readChange, type AgentKeys, type KeyChange } from './keyring-messages.js'
+import { keyringMethods, keyringRequirements, type AgentKeys, type KeyChange } from './keyring-messages.js'
 
 /** Returns an agent's keys as they are reported to a server. */
 export const listKeys = ({ keys }: Keyring): AgentKeys => keys.map(({ id, text }) => ({ id, text }))
@@ -18,10 +18,10 @@ export function changeKeyring(keyring: Keyring, change: KeyChange): void {
 
 /** Registers the RPCs that let servers list and change this agent's keys. */
 export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
-  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: listKeys(keyring) }))
-  server.handle(keyringMethods.change, keyringRequirements, body => {
-    changeKeyring(keyring, readChange(body))
-    return Promise.resolve({ keys: listKeys(keyring) })
+  keyringMethods.list.handle(server, keyringRequirements, () => ({ keys: listKeys(keyring) }))
+  keyringMethods.change.handle(server, keyringRequirements, change => {
+    changeKeyring(keyring, change)
+    return { keys: listKeys(keyring) }
   })
 }
 
@@ -30,9 +30,9 @@ export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyri
  * @param onChange called when the other agents change their keys
  */
 export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, onChange: () => void): void {
-  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: [] }))
-  server.handle(keyringMethods.change, keyringRequirements, () => {
+  keyringMethods.list.handle(server, keyringRequirements, () => ({ keys: [] }))
+  keyringMethods.change.handle(server, keyringRequirements, () => {
     onChange()
-    return Promise.resolve({ keys: [] })
+    return { keys: [] }
   })
 }

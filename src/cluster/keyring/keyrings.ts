@@ -11,9 +11,6 @@ import { changeKeyring, listKeys } from './keyring-handlers.js'
 import {
   keyringMethods,
   keyringRequirements,
-  readChange,
-  readDatacenterResponse,
-  readAgentKeys,
   type AgentKeyringResponse,
   type DatacenterKeyringResponse,
   type KeyChange,
@@ -68,8 +65,8 @@ export class Keyrings {
   /** Registers the RPC handler for servers in other datacenters. */
   constructor(deps: KeyringsDeps) {
     this.#deps = deps
-    deps.server.handle(keyringMethods.datacenter, { ...keyringRequirements, wan: true }, body =>
-      this.#applyLocally(body === null ? undefined : readChange(body)),
+    keyringMethods.datacenter.handle(deps.server, { ...keyringRequirements, wan: true }, change =>
+      this.#applyLocally(change ?? undefined),
     )
   }
 
@@ -135,9 +132,7 @@ export class Keyrings {
     for (const server of wan.servers(datacenter)) {
       try {
         const options = { timeout: limits.datacenter }
-        return readDatacenterResponse(
-          await remote.call(pinnedWanAddress(server), keyringMethods.datacenter, change ?? null, options),
-        )
+        return await keyringMethods.datacenter.call(remote, pinnedWanAddress(server), change ?? null, options)
       } catch (error) {
         lastError = error
         if (!isUnreachable(error)) break
@@ -185,15 +180,13 @@ export class Keyrings {
         if (change !== undefined) changeKeyring(keyring, change)
         return { name, server, keys: listKeys(keyring) }
       }
-      const method = change === undefined ? keyringMethods.list : keyringMethods.change
+      const rpc = server ? client : agentRpc
+      const options = { timeout: limits.agent }
       // Only authenticated servers receive the full key. Client agents get the join key.
-      const response = await (server ? client : agentRpc).call(
-        hostPort(address, port),
-        method,
-        server ? change : forClients(change),
-        { timeout: limits.agent },
-      )
-      return { name, server, keys: readAgentKeys(response) }
+      const { keys } = await (change === undefined
+        ? keyringMethods.list.call(rpc, hostPort(address, port), undefined, options)
+        : keyringMethods.change.call(rpc, hostPort(address, port), server ? change : forClients(change), options))
+      return { name, server, keys }
     } catch (error) {
       return { name, server, error: errorMessage(error) }
     }
@@ -202,5 +195,5 @@ export class Keyrings {
 
 const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'leaving'
 
-const forClients = (change: KeyChange | undefined): KeyChange | undefined =>
-  change?.change === 'install' ? { ...change, key: readEncryptionKey(change.key).joinKey } : change
+const forClients = (change: KeyChange): KeyChange =>
+  change.change === 'install' ? { ...change, key: readEncryptionKey(change.key).joinKey } : change

@@ -3,7 +3,6 @@ import { MusterError } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'
 import type { RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
-import { readServerSecurity } from '../bootstrap/encryption/security-messages.js'
 import { methods } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
 
@@ -36,8 +35,8 @@ export async function waitUntilRaftDropsKey(id: string, deps: RaftKeysDeps): Pro
 async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Promise<boolean> {
   const keysInUse = await Promise.all(
     servers().map(server =>
-      client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
-        response => readServerSecurity(response).current.signingKey,
+      methods.security.call(client, lanAddress(server), {}, { timeout: timingMs.call }).then(
+        response => response.current.signingKey,
         // A server that does not respond, or is still starting, may use the key.
         () => key,
       ),

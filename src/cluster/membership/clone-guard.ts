@@ -7,8 +7,8 @@ import { cloneError } from '../clone-error.js'
 import type { RpcClient } from '../rpc/index.js'
 import { fixedTimings, timingsOf } from '../timings.js'
 import type { AgentInfo } from '../types.js'
+import type { Heartbeat } from './membership-messages.js'
 import type { Investigator } from './probes/investigator.js'
-import type { Heartbeat } from './types.js'
 
 /*
  * A heartbeat can have a member's node ID but another name or address. If that member has stopped, its machine was

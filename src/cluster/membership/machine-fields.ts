@@ -1,5 +1,5 @@
-import type { Heartbeat } from './types.js'
 import type { Machine } from '../types.js'
+import type { Heartbeat } from './membership-messages.js'
 
 /** Returns what a heartbeat says about the machine. */
 export const machineFields = (machine: Machine): Pick<Heartbeat, 'bootId' | 'isAddressLost'> => ({

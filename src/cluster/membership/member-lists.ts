@@ -2,7 +2,8 @@ import type { MemberRecord } from '../../catalog/index.js'
 import { byName, lanMember, preferredRecord } from '../member-entries.js'
 import { serverTags } from '../member-tags.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
-import type { MemberListRequest, MemberListResponse, MembershipOptions } from './types.js'
+import type { MembershipOptions } from './types.js'
+import type { MemberListRequest, MemberListResponse } from './membership-messages.js'
 
 interface ListedServer {
   readonly info: ServerInfo

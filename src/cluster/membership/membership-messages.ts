@@ -1,106 +1,140 @@
-import { MusterError } from '../../lib/errors.js'
-import { isPrintable, printable } from '../../lib/text/printable.js'
+import { decodeAbsence } from '../../catalog/index.js'
+import { mapValues } from '../../lib/data/map-values.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { DecodeError } from '../../lib/json/decode-error.js'
+import {
+  anything,
+  boolean,
+  checked,
+  list,
+  map,
+  number,
+  object,
+  optional,
+  withDefault,
+  type Decoded,
+} from '../../lib/json/decoders.js'
+import { isPrintable } from '../../lib/text/printable.js'
 import { isUuid } from '../../lib/text/uuid.js'
-import { readAgent } from '../server-messages.js'
-import { invalidMessage, MessageReader } from '../rpc/index.js'
-import type { RestartPlan } from '../types.js'
-import { maxSelectedMembers, type Heartbeat, type MemberListRequest } from './types.js'
+import { agentInfo, memberStatus, serverInfo } from '../agent-info.js'
+import { done, items, marker, noFields, RpcMethod, text } from '../rpc/index.js'
+import { clusterReadiness } from './server-readiness.js'
 
 /*
- * Parsers for the membership RPCs that client agents send to servers: heartbeat, list, leave, force-leave and restart.
+ * The membership RPCs that agents send to servers.
  */
 
 /** Limits for the number and length of a member's tags, several times what an agent sends. */
 const maxTags = 64
 const maxTagLength = 512
+/** Limits the IDs in a request for members, and the size of a sample. */
+const maxSelectedMembers = 128
+/** Far above any cluster. */
+const maxMembers = 65_536
 
-/**
- * Parses a client agent's heartbeat.
- * @throws MusterError CLUSTER_MESSAGE; CLUSTER_DATACENTER for an agent in another datacenter
- */
-export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
-  const reader = new MessageReader(body, 'a heartbeat')
-  const { info, tags } = body as { readonly info: unknown; readonly tags: unknown }
-  const agent = readAgent(info)
-  if (!isUuid(agent.id)) throw invalidMessage(`a heartbeat: ${JSON.stringify(agent.id)} is not a valid node ID`)
-  if (agent.server) throw invalidMessage('a heartbeat: servers write their own')
-  if (agent.datacenter !== datacenter) {
-    throw new MusterError(
-      'CLUSTER_DATACENTER',
-      `Member '${agent.name}' part of wrong datacenter '${agent.datacenter}'`,
-      {
-        status: 400,
-        hint: `this datacenter is ${datacenter}; use -wan to join other datacenters`,
-      },
-    )
-  }
-  return {
-    info: agent,
-    tags: reader.has('tags') ? asClient(readTags(tags)) : {},
-    ...(reader.has('probeKey') && { probeKey: reader.text('probeKey') }),
-    ...(reader.has('bootId') && { bootId: reader.text('bootId') }),
-    ...(reader.has('isAddressLost') && { isAddressLost: reader.flag('isAddressLost') }),
-    ...(reader.has('isClone') && { isClone: reader.flag('isClone') }),
-  }
+const uuid = checked(text, 'a valid ID', isUuid)
+
+function clientTags(value: unknown = {}): Readonly<Record<string, string>> {
+  const tags = map(anything)(value)
+  const count = Object.keys(tags).length
+  if (count > maxTags) throw new DecodeError(` has ${count} tags, at most ${maxTags} are allowed`)
+  return mapValues(tags, (tag, name) => {
+    const invalid = (problem: string) => new DecodeError(`: tag ${JSON.stringify(name.slice(0, 40))} ${problem}`)
+    if (typeof tag !== 'string' || name.length + tag.length > maxTagLength) throw invalid('is too long or not a string')
+    if (!isPrintable(name + tag)) throw invalid('has control characters')
+    // Programs find the servers in the member list by the tag `role`, and send them their tokens.
+    return name === 'role' ? 'node' : tag
+  })
 }
 
-/**
- * Parses a `member/list` request.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readMemberListRequest(body: unknown): MemberListRequest {
-  const reader = new MessageReader(body ?? {}, 'a request for members')
-  return {
-    ...(reader.has('since') && { since: reader.number('since') }),
-    ...(reader.has('ids') && { ids: reader.list('ids', maxSelectedMembers, String) }),
-    ...(reader.has('sample') && { sample: Math.min(reader.number('sample'), maxSelectedMembers) }),
-  }
-}
+const heartbeat = object({
+  /** Servers write their own records. */
+  info: checked(agentInfo, 'a client agent with a valid node ID', ({ id, server }) => isUuid(id) && !server),
+  tags: clientTags,
+  /**
+   * The secret with which the agent authenticates its responses to liveness probes. A single server that joins as a
+   * client agent sends none until it has restarted.
+   */
+  probeKey: optional(text),
+  bootId: optional(text),
+  /** Whether the agent's machine no longer has its address, so that the node must fail. */
+  isAddressLost: optional(boolean),
+  /** Whether a server has found another running agent with this node ID. */
+  isClone: optional(boolean),
+  /** Servers hold the report in memory, and do not store it in the member's record. */
+  problemReport: anything,
+  /** For the change log: the revisions that have started to run since the last heartbeat that a server accepted. */
+  newRevisions: anything,
+})
+export type Heartbeat = Decoded<typeof heartbeat>
 
-/**
- * Parses a message that names one member by ID.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readId(body: unknown): string {
-  const id = new MessageReader(body, 'a message about a member').text('id')
-  if (!isUuid(id)) throw invalidMessage(`${JSON.stringify(id)} is not a valid ID`)
-  return id
-}
+/** Times are in milliseconds. */
+const heartbeatResponse = object({
+  /** How long the agent counts as alive without another heartbeat. */
+  ttl: number,
+  /** The average heartbeat interval. */
+  every: number,
+  /** Time until the next heartbeat. */
+  dueIn: number,
+  servers: items(serverInfo, 64),
+  /** The leader's `address:port` (server port), or '' if there is none or it is not reported. */
+  leader: withDefault(text, ''),
+  /** Server ports of all Raft peers, `address:port`. */
+  peers: items(String, 64),
+  datacenters: items(String, 1024),
+  /** The revision of the last change to any member. */
+  membersRevision: number,
+  memberCounts: object({ members: number, failed: number, left: number }),
+})
+export type HeartbeatResponse = Decoded<typeof heartbeatResponse>
 
-/**
- * Parses a `member/force-leave` request.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readForceLeave(body: unknown): { readonly name: string; readonly prune: boolean } {
-  const reader = new MessageReader(body, 'a message about a member')
-  return { name: reader.text('name'), prune: reader.flag('prune') }
-}
+/** Without any of these fields, the response is the whole list. */
+const listRequest = object({
+  /** Requests the changes after this revision. */
+  since: optional(number),
+  /** Requests only the members with these IDs. */
+  ids: optional(list(String, maxSelectedMembers)),
+  /** With `ids`, adds the servers, and random live client agents up to this number of members. */
+  sample: optional(value => Math.min(number(value), maxSelectedMembers)),
+})
+export type MemberListRequest = Decoded<typeof listRequest>
 
-/**
- * Parses a `member/restart` request: how long the agent may be away, and whether it has left if it does not return.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readRestart(body: unknown): RestartPlan {
-  const reader = new MessageReader(body, 'a restart announcement')
-  return { grace: reader.number('grace'), leaves: reader.flag('leaves') }
-}
+const member = object({
+  name: text,
+  id: text,
+  address: text,
+  port: number,
+  status: memberStatus('alive'),
+  tags: (value: unknown) => mapValues(fieldsOf(value), String),
+  absence: decodeAbsence,
+})
 
-/** Programs find the servers in the member list by the tag `role`, and send them their tokens. */
-const asClient = (tags: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-  tags.role === undefined ? tags : { ...tags, role: 'node' }
+const listResponse = object({
+  revision: number,
+  members: items(member, maxMembers),
+  /** Set if `members` are changes: they replace all entries with these names, which are in lower case. */
+  names: optional(list(String, maxMembers)),
+  /** Set if `members` are only those that `ids` and `sample` requested. */
+  isPartial: marker,
+})
+export type MemberListResponse = Decoded<typeof listResponse>
 
-function readTags(value: unknown): Readonly<Record<string, string>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw invalidMessage('a heartbeat: tags must be an object')
-  const tags = Object.entries(value)
-  if (tags.length > maxTags) throw invalidMessage(`a heartbeat: ${tags.length} tags, at most ${maxTags} are allowed`)
-  return Object.fromEntries(
-    tags.map(([name, text]: [string, unknown]) => {
-      if (typeof text !== 'string' || name.length + text.length > maxTagLength)
-        throw invalidMessage(`a heartbeat: tag ${JSON.stringify(name.slice(0, 40))} is too long or not a string`)
-      if (!isPrintable(name + text))
-        throw invalidMessage(`a heartbeat: tag ${printable(JSON.stringify(name.slice(0, 40)))} has control characters`)
-      return [name, text]
-    }),
-  )
+/** The member that a message is about, and the agent that claims to be that member. */
+const sender = { id: uuid, info: agentInfo }
+
+export const memberMethods = {
+  /** Registers a client agent, or renews its TTL. */
+  heartbeat: new RpcMethod('member/heartbeat', heartbeat, heartbeatResponse),
+  /** Returns the members of the datacenter, their changes, or a part of them. */
+  list: new RpcMethod('member/list', value => listRequest(value ?? {}), listResponse),
+  /** Marks the member with the given ID as left. An agent sends it when it leaves. */
+  leave: new RpcMethod('member/leave', object(sender), done),
+  /** Announces an agent's restart, so that it counts as alive for a grace period without heartbeats. */
+  restart: new RpcMethod('member/restart', object({ ...sender, grace: number, leaves: boolean }), done),
+  /** Runs `muster force-leave` for the member with the given name. */
+  forceLeave: new RpcMethod('member/force-leave', object({ name: text, prune: boolean }), done),
+  /** Forwards a session renewal from another server to the leader, which expires sessions. */
+  renewSession: new RpcMethod('session/renew', object({ id: uuid }), done),
+  /** Returns whether the server can serve writes and, if not, why. */
+  readiness: new RpcMethod('member/standing', noFields, clusterReadiness),
 }

@@ -5,15 +5,14 @@ import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { serversOnly, requiresNodeWrite, openToAgents } from '../rpc-requirements.js'
-import { encodeHelloResponse, methods, maxServers, readAgent, readHello } from '../server-messages.js'
+import { methods, maxServers } from '../server-messages.js'
 import { timings } from '../timings.js'
-import type { Membership, RestartPlan, ServerInfo } from '../types.js'
+import type { AgentInfo, Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import type { MemberLists } from './member-lists.js'
-import { readForceLeave, readHeartbeat, readId, readMemberListRequest, readRestart } from './membership-messages.js'
 import { notLeaderError } from './session-renewals.js'
-import { memberMethods, type HeartbeatResponse, type MemberListResponse, type MembershipOptions } from './types.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { MembershipOptions } from './types.js'
+import { memberMethods } from './membership-messages.js'
 
 export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onReport'> {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
@@ -58,58 +57,54 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
   const assertNotLeft = (): void => {
     if (hasLeft()) throw new MusterError('CLUSTER_UNREACHABLE', 'this server has left the cluster', { status: 503 })
   }
-  server.handle(memberMethods.heartbeat, memberAccess, async (body, { authorize }): Promise<HeartbeatResponse> => {
-    assertNotLeft()
-    const beat = readHeartbeat(body, self().datacenter)
-    const caller = await authorize()
-    checkPermission(caller, 'node', 'write', beat.info.name)
-    checkBoundIdentity(caller, catalog, beat.info.name, beat.info.id)
-    // A renamed member replaces its previous node, so the caller needs permission on both names.
-    const ttl = await heartbeats.beat(beat, replaced => {
-      checkPermission(caller, 'node', 'write', replaced.name)
-    })
-    deps.onReport?.(beat.info, fieldsOf(body), timings(ttl).markerMs)
-    const { members } = catalog
-    return {
-      ttl,
-      every: timings(ttl).heartbeatMs,
-      dueIn: heartbeats.dueIn(ttl),
-      servers: membership.servers(),
-      leader: membership.leader(),
-      peers: membership.peers(),
-      datacenters: membership.datacenters(),
-      membersRevision: members.topics.all().index,
-      memberCounts: { members: members.count, failed: members.countOf('failed'), left: members.countOf('left') },
-    }
-  })
-  server.handle(
-    memberMethods.list,
-    { ...requiresNodeWrite, rejectDuringFailover: true },
-    (body): Promise<MemberListResponse> => {
+  memberMethods.heartbeat.handle(
+    server,
+    memberAccess,
+    async ({ problemReport, newRevisions, ...beat }, { authorize }) => {
       assertNotLeft()
-      return Promise.resolve(lists.respond(readMemberListRequest(body)))
+      assertDatacenter(beat.info, self())
+      const caller = await authorize()
+      checkPermission(caller, 'node', 'write', beat.info.name)
+      checkBoundIdentity(caller, catalog, beat.info.name, beat.info.id)
+      // A renamed member replaces its previous node, so the caller needs permission on both names.
+      const ttl = await heartbeats.beat(beat, replaced => {
+        checkPermission(caller, 'node', 'write', replaced.name)
+      })
+      deps.onReport?.(beat.info, { problemReport, newRevisions }, timings(ttl).markerMs)
+      const { members } = catalog
+      return {
+        ttl,
+        every: timings(ttl).heartbeatMs,
+        dueIn: heartbeats.dueIn(ttl),
+        servers: membership.servers(),
+        leader: membership.leader(),
+        peers: membership.peers(),
+        datacenters: membership.datacenters(),
+        membersRevision: members.topics.all().index,
+        memberCounts: { members: members.count, failed: members.countOf('failed'), left: members.countOf('left') },
+      }
     },
   )
-  const authorizedId = async (body: unknown, { authorize }: RpcCaller): Promise<string> => {
+  memberMethods.list.handle(server, { ...requiresNodeWrite, rejectDuringFailover: true }, request => {
     assertNotLeft()
-    const id = readId(body)
+    return lists.respond(request)
+  })
+  const authorizeSender = async (id: string, sender: AgentInfo, { authorize }: RpcCaller): Promise<void> => {
+    assertNotLeft()
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
     checkPermission(await authorize(), 'node', 'write', nodeOf(id))
     const member = catalog.members.get(id)
-    const sender = readAgent(fieldsOf(body).info)
     if (member !== undefined && !isSameAgent(member.info, sender)) throw nodeIdInUse(member.info)
-    return id
   }
-  server.handle(memberMethods.leave, memberAccess, async (body, caller) => {
-    const id = await authorizedId(body, caller)
+  memberMethods.leave.handle(server, memberAccess, async ({ id, info }, caller) => {
+    await authorizeSender(id, info, caller)
     log.debug('a member is leaving', { id })
     await leave(id)
-    return {}
   })
-  server.handle(memberMethods.restart, memberAccess, async (body, caller) => {
-    await restart(await authorizedId(body, caller), readRestart(body))
-    return {}
+  memberMethods.restart.handle(server, memberAccess, async ({ id, info, ...plan }, caller) => {
+    await authorizeSender(id, info, caller)
+    await restart(id, plan)
   })
   registerServerHandlers(server, deps)
 }
@@ -117,36 +112,30 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
 /** Registers the RPCs that are not about the calling agent: force-leave, session renewal and the join handshake. */
 function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, catalog, isTaskLeader, self, handlesHello } = deps
-  server.handle(memberMethods.forceLeave, operatorAccess, async (body, { authorize, address }) => {
-    const { name, prune } = readForceLeave(body)
+  memberMethods.forceLeave.handle(server, operatorAccess, async ({ name, prune }, { authorize, address }) => {
     const accessor = (await authorize()).token?.accessor
     await membership.forceLeave(name, prune, '', { request: 'PUT /v1/agent/force-leave', accessor, address })
-    return {}
   })
-  server.handle(memberMethods.renewSession, serversOnly, body => {
-    const id = readId(body)
-    if (!isTaskLeader()) return Promise.reject(notLeaderError())
+  memberMethods.renewSession.handle(server, serversOnly, ({ id }) => {
+    if (!isTaskLeader()) throw notLeaderError()
     catalog.sessionRenewed(id)
-    return Promise.resolve({})
   })
-  if (handlesHello) registerHelloHandler(server, { membership, self })
+  if (!handlesHello) return
+  // This server does not bootstrap with others: it reports a cluster of its own, named by its node ID.
+  methods.hello.handle(server, openToAgents, () => ({
+    self: self(),
+    datacenter: self().datacenter,
+    cluster: self().id,
+    expect: 0,
+    hasCatalog: false,
+    servers: membership.servers().slice(0, maxServers),
+  }))
 }
 
-function registerHelloHandler(
-  server: RpcServer,
-  { membership, self }: Pick<MembershipRpcDeps, 'membership' | 'self'>,
-): void {
-  server.handle(methods.hello, openToAgents, body => {
-    readHello(body)
-    // This server does not bootstrap with others: it reports a cluster of its own, named by its node ID.
-    const response = encodeHelloResponse({
-      self: self(),
-      datacenter: self().datacenter,
-      cluster: self().id,
-      expect: 0,
-      hasCatalog: false,
-      servers: membership.servers().slice(0, maxServers),
-    })
-    return Promise.resolve(response)
+function assertDatacenter({ name, datacenter }: AgentInfo, self: ServerInfo): void {
+  if (datacenter === self.datacenter) return
+  throw new MusterError('CLUSTER_DATACENTER', `Member '${name}' part of wrong datacenter '${datacenter}'`, {
+    status: 400,
+    hint: `this datacenter is ${self.datacenter}; use -wan to join other datacenters`,
   })
 }

@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import type { RpcClient } from '../rpc/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { joinAddresses } from '../join.js'
-import { methods, readHelloResponse, type Hello } from '../server-messages.js'
+import { methods, type Hello } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
 import type { MembershipOptions } from './types.js'
 
@@ -34,7 +34,7 @@ function joinMembers(
       if (address === localAddress) return
       if (client === undefined) throw rejection
       const hello: Hello = { from: self, known: [], isRequested: true }
-      const response = readHelloResponse(await client.call(address, methods.hello, hello, { anyCluster: true }))
+      const response = await methods.hello.call(client, address, hello, { anyCluster: true })
       if (response.datacenter !== self.datacenter) {
         throw new MusterError(
           'CLUSTER_DATACENTER',

@@ -1,9 +1,9 @@
-import { asMessageText, MessageReader } from '../rpc/index.js'
+import { asMessageText, items, text } from '../rpc/index.js'
 import type { FormationState } from '../bootstrap/types.js'
 import { summarizeFailures, type JoinFailure } from '../join-failure.js'
 import { fixedTimings } from '../timings.js'
 import type { ClusterReadiness, LostContact } from '../types.js'
-import { renameKeys } from '../../lib/data/plain-data.js'
+import { boolean, encode, number, object, optional, renamed, withEncoder } from '../../lib/json/decoders.js'
 
 /*
  * A server's readiness: whether it can serve writes and, if not, the reason and a remedy for the operator.
@@ -137,26 +137,16 @@ const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean 
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
-/** `heard` is the wire name of `reachable`. */
-export function encodeServerReadiness(readiness: ClusterReadiness): object {
-  if (readiness.writable) return readiness
-  const { reason, hint } = readiness
-  return renameKeys({ ...readiness, reason: asMessageText(reason), hint: asMessageText(hint) }, { reachable: 'heard' })
-}
+const writableFlag = object({ writable: boolean })
+const unreadiness = object({
+  serving: boolean,
+  reachable: renamed('heard', items(String, 64)),
+  reason: withEncoder(text, asMessageText),
+  hint: withEncoder(text, asMessageText),
+  since: optional(number),
+})
 
-/**
- * Parses the response to `memberMethods.readiness`.
- * @throws MusterError CLUSTER_MESSAGE
- */
-export function readServerReadiness(body: unknown): ClusterReadiness {
-  const reader = new MessageReader(body, 'the readiness of a server')
-  if (reader.flag('writable')) return { writable: true }
-  return {
-    writable: false,
-    serving: reader.flag('serving'),
-    reason: reader.text('reason'),
-    hint: reader.text('hint'),
-    reachable: reader.list('heard', 64, String),
-    ...(reader.has('since') && { since: reader.number('since') }),
-  }
-}
+export const clusterReadiness = withEncoder<ClusterReadiness>(
+  value => (writableFlag(value).writable ? { writable: true } : { writable: false, ...unreadiness(value) }),
+  readiness => (readiness.writable ? readiness : encode(unreadiness, readiness)),
+)

@@ -3,7 +3,7 @@ import type { Duration } from '../../lib/time/duration.js'
 import { MusterError } from '../../lib/errors.js'
 import type { RpcClient } from '../rpc/index.js'
 import { pause } from '../../lib/async/pause.js'
-import { memberMethods } from './types.js'
+import { memberMethods } from './membership-messages.js'
 
 export interface RenewalDeps {
   readonly isLeader: () => boolean
@@ -38,7 +38,7 @@ export async function renewAtLeader(
     let cause: unknown
     try {
       if (address !== '' && client !== undefined) {
-        await client.call(address, memberMethods.renewSession, { id }, { timeout: timingMs.attempt })
+        await memberMethods.renewSession.call(client, address, { id }, { timeout: timingMs.attempt })
         return
       }
     } catch (error) {

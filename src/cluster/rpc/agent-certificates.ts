@@ -8,18 +8,30 @@ import {
   type EncryptionKey,
   type IssuedCertificate,
 } from '../../lib/tls/index.js'
-import { MessageReader } from './message-reader.js'
+import { object, withEncoder } from '../../lib/json/decoders.js'
 import type { RpcRequirements, RpcClient, RpcServer } from './types.js'
+import { base64, items, text } from './message-fields.js'
+import { RpcMethod } from './declared-method.js'
 
 /*
  * Both ends of `auto_encrypt`: a client agent without a TLS certificate requests one from a server. `servers` and
  * `members` are the two CAs of the cluster's encryption key, for servers and for client agents.
  */
 
-const method = 'agent/certificate'
+const maxKeyBytes = 100
+const certificateBytes = base64(4096)
 
-/** Maximum size of an encoded public key and certificate, in bytes. */
-const maxBytes = { key: 100, certificate: 4096 }
+/** PEM, which is sent as DER. */
+const certificate = withEncoder(
+  value => new X509Certificate(certificateBytes(value)).toString(),
+  pem => new X509Certificate(pem).raw.toString('base64'),
+)
+
+const method = new RpcMethod(
+  'agent/certificate',
+  object({ node: text, nodeId: text, addresses: items(String, 8), key: base64(maxKeyBytes) }),
+  object({ certificate, servers: certificate, members: certificate }),
+)
 
 export interface CertificateIssuerDeps {
   /** Access requirements for getting a certificate. */
@@ -38,23 +50,15 @@ export function registerCertificateHandler(
   server: Pick<RpcServer, 'handle'>,
   { requires, key, datacenter, now }: CertificateIssuerDeps,
 ): void {
-  server.handle(method, { from: 'anyone', requires, filtersBy: 'nothing' }, body => {
-    const request = new MessageReader(body, 'the request for a certificate')
-    const names = {
-      node: request.text('node'),
-      nodeId: request.text('nodeId'),
-      datacenter,
-      addresses: request.list('addresses', 8, one => String(one)).filter(one => isIP(one) > 0 && !one.includes('%')),
-    }
+  method.handle(server, { from: 'anyone', requires, filtersBy: 'nothing' }, request => {
+    const addresses = request.addresses.filter(one => isIP(one) > 0 && !one.includes('%'))
+    const names = { node: request.node, nodeId: request.nodeId, datacenter, addresses }
     const { servers, members } = key()
-    const certificate = signAgentCertificate(
-      members.issuer,
-      names,
-      publicKey(request.bytes('key', maxBytes.key)),
-      now(),
-    )
-    const response = { certificate, servers: servers.certificate, members: members.certificate }
-    return Promise.resolve(Object.fromEntries(Object.entries(response).map(([name, pem]) => [name, encoded(pem)])))
+    return {
+      certificate: signAgentCertificate(members.issuer, names, publicKey(request.key), now()),
+      servers: servers.certificate,
+      members: members.certificate,
+    }
   })
 }
 
@@ -70,21 +74,10 @@ export async function fetchCertificate(
   token: string,
 ): Promise<IssuedCertificate> {
   const privateKey = newKey('ed25519')
-  const key = createPublicKey(privateKey).export({ type: 'spki', format: 'der' }).toString('base64')
-  const response = new MessageReader(
-    await client.call(address, method, { node, nodeId, addresses, key }, { token }),
-    address,
-  )
-  const read = (name: string): string => new X509Certificate(response.bytes(name, maxBytes.certificate)).toString()
-  return {
-    cert: read('certificate'),
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    servers: read('servers'),
-    members: read('members'),
-  }
+  const key = createPublicKey(privateKey).export({ type: 'spki', format: 'der' })
+  const { certificate: cert, ...cas } = await method.call(client, address, { node, nodeId, addresses, key }, { token })
+  return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), ...cas }
 }
-
-const encoded = (pem: string): string => new X509Certificate(pem).raw.toString('base64')
 
 function publicKey(der: Buffer): KeyObject {
   try {

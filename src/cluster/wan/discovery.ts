@@ -11,7 +11,7 @@ import type { Pings } from './pings.js'
 import { infoOf } from './routes.js'
 import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { WanOptions } from './types.js'
-import { helloBodyLimit, methods, readSender, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
+import { helloBodyLimit, methods, type WanHello } from './wan-messages.js'
 
 interface WanDiscoveryDeps {
   readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
@@ -52,12 +52,12 @@ export class WanDiscovery {
     const { clock, log, server } = deps.options
     this.#deps = deps
     this.#untrustedLog = new UntrustedServerLog(log, clock)
-    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloBodyLimit }, async (body, caller) =>
-      this.#handleHello(body, await resolveWanCaller(caller)),
+    methods.hello.handle(server, { ...wanAccess, bodyLimit: helloBodyLimit }, async (hello, caller) =>
+      this.#handleHello(hello, await resolveWanCaller(caller)),
     )
-    server.handle(methods.ping, wanAccess, (body, caller) => Promise.resolve(this.#handlePing(body, caller)))
-    server.handle(methods.leave, wanAccess, async (body, caller) =>
-      this.#handleLeave(body, await resolveWanCaller(caller)),
+    methods.ping.handle(server, wanAccess, ({ self }, caller) => this.#handlePing(self, caller))
+    methods.leave.handle(server, wanAccess, async ({ self }, caller) =>
+      this.#handleLeave(self, await resolveWanCaller(caller)),
     )
   }
 
@@ -90,11 +90,8 @@ export class WanDiscovery {
   /** Exchanges lists of known servers with one address. The address is pinned, unless the operator gave it. */
   async handshake(address: string): Promise<void> {
     this.#assertNotClone()
-    const response = readWanHello(
-      await this.#deps.options.client.call(address, methods.hello, this.#buildHello(), {
-        token: this.#deps.aclToken(),
-      }),
-    )
+    const { options, aclToken } = this.#deps
+    const response = await methods.hello.call(options.client, address, this.#buildHello(), { token: aclToken() })
     this.#assertNoNameClash(response.self)
     this.applyFirstHandInfo(response.self)
     this.#applySecondHandInfo(response.servers)
@@ -109,8 +106,7 @@ export class WanDiscovery {
   }
 
   /** Responds with the known servers. An untrusted caller gets only those that its token may read. */
-  #handleHello(body: unknown, caller: Caller | undefined): WanHello {
-    const { self: sender, servers } = readWanHello(body)
+  #handleHello({ self: sender, servers }: WanHello, caller: Caller | undefined): WanHello {
     this.#assertNotClone()
     this.#assertNotLeaving()
     this.#assertNoNameClash(sender)
@@ -131,10 +127,9 @@ export class WanDiscovery {
    * Responds without waiting for the caller's ACL token to be resolved, which can take long without a leader or without
    * the primary datacenter. If the ping timed out, the caller would mark this server as failed and stop using it.
    */
-  #handlePing(body: unknown, caller: RpcCaller): WanPong {
+  #handlePing(sender: ServerInfo, caller: RpcCaller) {
     this.#assertNotClone()
     this.#assertNotLeaving()
-    const sender = readSender(body)
     resolveWanCaller(caller)
       .then(resolved => {
         const known = this.#deps.known.get(sender.id)
@@ -149,8 +144,8 @@ export class WanDiscovery {
     return { self: this.#deps.options.self(), coordinate: this.#deps.coordinate() }
   }
 
-  async #handleLeave(body: unknown, caller: Caller | undefined): Promise<void> {
-    const known = this.#deps.known.get(readSender(body).id)
+  async #handleLeave(sender: ServerInfo, caller: Caller | undefined): Promise<void> {
+    const known = this.#deps.known.get(sender.id)
     if (known === undefined || known.status === 'left') return
     if (isTrusted(caller)) this.markLeft(known)
     // Verify an untrusted notice by ping: a leaving server responds with CLUSTER_LEAVING, which marks it as left.

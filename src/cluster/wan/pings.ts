@@ -8,7 +8,7 @@ import type { RpcClient } from '../rpc/index.js'
 import { fixedTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { pinnedWanAddress, wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
-import { methods, readPong } from './wan-messages.js'
+import { methods } from './wan-messages.js'
 
 export interface PingsDeps {
   readonly self: () => ServerInfo
@@ -97,16 +97,15 @@ export class Pings {
     const startedAt = clock.monotonic()
     const warm = server.lastContactAt !== undefined && startedAt - server.lastContactAt < warmConnectionMs
     try {
-      const response = await client.call(
+      const { self: responder, coordinate } = await methods.ping.call(
+        client,
         pinnedWanAddress(info),
-        methods.ping,
         { self: self() },
         { timeout: fixedTimings.wanPingTimeoutMs, signal: this.#closed.signal, token: aclToken() },
       )
       // The server's leave has overtaken its response.
       if (server.status === 'left' && server.since >= startedAt) return
       const now = clock.monotonic()
-      const { self: responder, coordinate } = readPong(response)
       onFirstHandInfo(responder)
       if (responder.id !== info.id) throw new Error(`the address now belongs to ${wanName(responder)}`)
       server.coordinate = coordinate ?? server.coordinate

@@ -1,15 +1,12 @@
 import { AclFilter } from '../../policy/index.js'
 import {
-  readInstances,
   limited,
-  readServiceQuery,
   selectForQuery,
   type CatalogReads,
   type Instance,
   type RemoteDatacenters,
 } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
 import type { FailoverFailures } from './failover-failures.js'
 import { methods } from './wan-messages.js'
@@ -48,8 +45,8 @@ export function wanQueries({
   random,
   failures,
 }: WanQueriesDeps): RemoteDatacenters {
-  server.handle(
-    methods.query,
+  methods.query.handle(
+    server,
     {
       from: 'servers',
       requires: { checkedByHandler: 'results are filtered by the permissions of the caller' },
@@ -59,15 +56,13 @@ export function wanQueries({
       rejectDuringFailover: true,
       bodyLimit: queryBodyLimit,
     },
-    async (body, { authorize }) => {
-      const { query, limit } = fieldsOf(body)
-      const serviceQuery = readServiceQuery(query)
+    async ({ query, limit }, { authorize }) => {
       await catalog.barrier()
       const aclFilter = AclFilter.of(await authorize(), queryResources)
-      const found = aclFilter.of(selectForQuery(catalog, serviceQuery, random), ({ node, service }) =>
+      const found = aclFilter.of(selectForQuery(catalog, query, random), ({ node, service }) =>
         aclFilter.canReadInstance(node.node, service.name),
       )
-      return limited(found, typeof limit === 'number' ? limit : 0)
+      return limited(found, limit)
     },
   )
   const isDown = (datacenter: string): number => Number(routes.servers(datacenter)[0]?.status !== 'alive')
@@ -78,9 +73,7 @@ export function wanQueries({
       let failure: unknown
       const send = async (address: string): Promise<readonly Instance[] | undefined> => {
         try {
-          return readInstances(
-            await client.call(address, methods.query, { query, limit }, { timeout: timeoutMs, token }),
-          )
+          return await methods.query.call(client, address, { query, limit }, { timeout: timeoutMs, token })
         } catch (error) {
           if (isUnreachable(error)) throw error
           // Another server may succeed, for example if this one is cut off from its leader.

@@ -224,9 +224,9 @@ class WanNode implements Wan {
         .filter(({ status }) => status === 'alive' && !this.#isClone)
         .map(async ({ info }) => {
           try {
-            await client.call(
+            await methods.leave.call(
+              client,
               pinnedWanAddress(info),
-              methods.leave,
               { self: self() },
               { timeout: timingMs.leave, token: this.#aclToken },
             )

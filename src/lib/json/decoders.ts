@@ -12,8 +12,8 @@ export interface Decoder<Value> {
   (value: unknown): Value
   /** The field's key in JSON, if it differs from its name in the code. */
   readonly key?: string
-  /** Converts a value to JSON. Only a decoder that contains {@link renamed} fields needs it. */
-  encode?(value: Value): unknown
+  /** Converts a value to JSON. Without it, a value is its own JSON. */
+  encode?(value: unknown): unknown
 }
 
 export type Decoded<Type> = Type extends (value: unknown) => infer Value ? Value : never
@@ -37,8 +37,11 @@ export function decode<Value>(decoder: Decoder<Value>, value: unknown, toError: 
 }
 
 /** Converts a value to the JSON that the decoder reads. */
-export const encode = <Value>(decoder: Decoder<Value>, value: Value): unknown =>
+export const encode = <Value>(decoder: Decoder<Value>, value: NoInfer<Value>): unknown =>
   decoder.encode === undefined ? value : decoder.encode(value)
+
+export const withEncoder = <Value>(decoder: Decoder<Value>, encoder: (value: Value) => unknown): Decoder<Value> =>
+  Object.assign((value: unknown) => decoder(value), { encode: encoder })
 
 export const anything: Decoder<unknown> = value => value
 
@@ -82,10 +85,11 @@ export const checked =
   }
 
 /** For a field that may be missing. */
-export const withDefault =
-  <Value, const Default>(decoder: Decoder<Value>, fallback: Default): Decoder<Value | Default> =>
-  value =>
-    value === undefined ? fallback : decoder(value)
+export const withDefault = <Value, const Default>(
+  decoder: Decoder<Value>,
+  fallback: Default,
+): Decoder<Value | Default> =>
+  Object.assign((value: unknown) => (value === undefined ? fallback : decoder(value)), decoder)
 
 export const optional = <Value>(decoder: Decoder<Value>): Decoder<Value | undefined> => withDefault(decoder, undefined)
 
@@ -117,8 +121,7 @@ export function list<Item>(item: Decoder<Item>, maxItems = Infinity): Decoder<re
     }
     return items
   }
-  if (item.encode === undefined) return decodeList
-  return Object.assign(decodeList, { encode: (items: readonly Item[]) => items.map(one => encode(item, one)) })
+  return item.encode === undefined ? decodeList : withEncoder(decodeList, items => items.map(one => encode(item, one)))
 }
 
 /** An object with arbitrary keys. */
@@ -146,13 +149,11 @@ export function object<Fields extends FieldDecoders>(fields: Fields): Decoder<De
     return decoded as DecodedObject<Fields>
   }
   if (members.every(({ name, key, decoder }) => name === key && decoder.encode === undefined)) return decodeObject
-  const encodeObject = (value: Readonly<Record<string, unknown>>): unknown =>
-    Object.fromEntries(
-      members
-        .filter(({ name }) => value[name] !== undefined)
-        .map(({ name, key, decoder }) => [key, encode(decoder, value[name])]),
-    )
-  return Object.assign(decodeObject, { encode: encodeObject })
+  const encodeEntry = ([name, member]: readonly [string, unknown]): readonly [string, unknown] => {
+    const { key = name, decoder = anything } = members.find(one => one.name === name) ?? {}
+    return [key, member === undefined ? member : encode(decoder, member)]
+  }
+  return withEncoder(decodeObject, value => Object.fromEntries(Object.entries(value).map(encodeEntry)))
 }
 
 /** A field of an {@link object} that has another key in JSON. It must be the field's outermost decoder. */

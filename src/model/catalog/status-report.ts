@@ -4,7 +4,7 @@ import type { CheckStatus } from './health.js'
 export interface StatusReport {
   readonly checks: readonly ReportedCheck[]
   /** The IDs of all its services. Only a report that has them also has all checks. */
-  readonly services?: readonly string[]
+  readonly services?: readonly string[] | undefined
 }
 
 export type ReportedCheck = readonly [id: string, serviceId: string, status: CheckStatus]

@@ -1,17 +1,28 @@
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
-import { readAgentSecrets, readEnrollmentGrant } from '../../cluster/index.js'
-import { MessageReader } from '../../cluster/rpc/index.js'
 import { tryParseJson } from '../../lib/data/plain-data.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { agentSecrets, grantFields } from '../../cluster/index.js'
 import { removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import type { AgentEnrollment, AgentSecrets } from '../../model/acl/enrollment.js'
+import { boolean, object, optional, type Decoded } from '../../lib/json/decoders.js'
+import type { AgentEnrollment } from '../../model/acl/enrollment.js'
+import { readMessage, text } from '../../cluster/rpc/index.js'
 
 const enrollmentFile = (dataDir: string): string => path.join(dataDir, 'enrollment.json')
 /** The secrets of an enrollment that has been requested. */
 const pendingFile = (dataDir: string): string => path.join(dataDir, 'enrollment-pending.json')
+
+const savedEnrollment = object({
+  ...grantFields,
+  node: text,
+  server: boolean,
+  secrets: agentSecrets,
+  address: text,
+  retainedFor: optional(text),
+  isCopy: optional(boolean),
+})
 
 /** @throws MusterError ENROLLMENT_FILE, since an agent that ignored the file would run without ACLs */
 export function readEnrollment(dataDir: string): AgentEnrollment | undefined {
@@ -19,16 +30,7 @@ export function readEnrollment(dataDir: string): AgentEnrollment | undefined {
   // Also false for a data directory that is unusable, which the start then reports.
   if (!fs.existsSync(file)) return undefined
   try {
-    const saved = new MessageReader(tryParseJson(readSmallFile(file) ?? ''), 'its content')
-    return {
-      ...readEnrollmentGrant(saved),
-      node: saved.text('node'),
-      server: saved.flag('server'),
-      secrets: readAgentSecrets(saved.object('secrets')),
-      address: saved.text('address'),
-      ...(saved.has('retainedFor') && { retainedFor: saved.text('retainedFor') }),
-      ...(saved.has('isCopy') && { isCopy: saved.flag('isCopy') }),
-    }
+    return readMessage('its content', savedEnrollment, tryParseJson(readSmallFile(file) ?? ''))
   } catch (cause) {
     throw new MusterError('ENROLLMENT_FILE', `${file} cannot be read: ${errorMessage(cause)}`, {
       hint: 'restore the file, or remove it and join again with a token from "muster join-token create -node=NAME", with -server for a server',
@@ -49,21 +51,21 @@ export function updateEnrollment(dataDir: string, fields: Pick<AgentEnrollment, 
 }
 
 /** What the agent requests. It is persisted before a server sees it, so that a request can be repeated. */
-export interface PendingEnrollment {
-  readonly node: string
-  readonly ca: string
-  readonly secrets: AgentSecrets
+const savedRequest = object({
+  node: text,
+  ca: text,
+  secrets: agentSecrets,
   /** Replaces the agent's node ID once the enrollment has succeeded, because that ID is another node's. */
-  readonly nodeId?: string | undefined
-}
+  nodeId: optional(text),
+})
+export type PendingEnrollment = Decoded<typeof savedRequest>
 
 /** Returns the previous request, or a new one for another node name, as on a clone, or for another cluster. */
 export function pendingEnrollment(dataDir: string, node: string, ca: string): PendingEnrollment {
   const file = pendingFile(dataDir)
   try {
-    const saved = new MessageReader(tryParseJson(readSmallFile(file) ?? ''), file)
-    if (saved.text('node') === node && saved.text('ca') === ca)
-      return { node, ca, secrets: readAgentSecrets(saved.object('secrets')), nodeId: saved.optionalText('nodeId') }
+    const saved = savedRequest(tryParseJson(readSmallFile(file) ?? ''))
+    if (saved.node === node && saved.ca === ca) return saved
   } catch {
     // There is no previous request to repeat.
   }

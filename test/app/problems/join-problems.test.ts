@@ -2,13 +2,7 @@ import t from 'tap'
 import { withKeyringOverride } from '../../../src/app/startup/keyring-file.js'
 import { readinessProblems } from '../../../src/app/problems/server-problems.js'
 import type { FormationState } from '../../../src/cluster/bootstrap/types.js'
-import {
-  encodeServerReadiness,
-  readServerReadiness,
-  RecentFailures,
-  serverReadiness,
-  type JoinFailure,
-} from '../../../src/cluster/index.js'
+import { memberMethods, RecentFailures, serverReadiness, type JoinFailure } from '../../../src/cluster/index.js'
 import { LocalHeartbeat } from '../../../src/cluster/membership/leases/local-heartbeat.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
@@ -53,7 +47,10 @@ t.test('a known cause replaces the advice to start the other servers or to wait'
 t.test('a client agent can read the readiness of a server that has long causes', async t => {
   const long = { reason: 'x\n'.repeat(400), hint: 'y'.repeat(600) }
   const readiness = serverReadiness(facts({ phase: 'entering' }, [long]))
-  t.match(readServerReadiness(encodeServerReadiness(readiness)), { writable: false, hint: /^y{512}$/ })
+  t.match(memberMethods.readiness.readResponse(memberMethods.readiness.encodeResponse(readiness)), {
+    writable: false,
+    hint: /^y{512}$/,
+  })
 })
 
 t.test('a failure of encryption names the keyring file if that overrides "encrypt"', async t => {

@@ -41,7 +41,8 @@ async function join(t: Test, { bytesOverQuota = 0, valueBytes = 0 }) {
     restart: () => undefined,
   } as unknown as Parameters<typeof acceptSecondServer>[0])
   const server = agentInfo('second', 'b', { server: true })
-  const response = await handlers[0]?.({ server }, { authorize: () => unrestrictedCaller }).then(
+  const request = { server, peerUrl: 'http://10.0.0.2:8300', token: 'attempt', etcd: '3.5.0' }
+  const response = await handlers[0]?.(request, { authorize: () => unrestrictedCaller }).then(
     () => 'moving',
     errorMessage,
   )

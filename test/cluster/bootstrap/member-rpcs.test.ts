@@ -26,7 +26,7 @@ function join({ datacenter = 'dc1', isServer = false, isKnown = false, isRemoved
   const caller = { isServer: () => isServer, authorize: () => callerAllowed(...(mayWriteAcls ? ['acl:write'] : [])) }
   const server = serverInfo('s2', '2', { datacenter })
   const request = { server, token: 'attempt', peerUrl: 'http://10.0.0.2:8300', etcd: '3.5.0' }
-  return Promise.resolve(handlers.get(methods.joinRaft)?.(request, caller as never)).catch(errorMessage)
+  return Promise.resolve(handlers.get(methods.joinRaft.name)?.(request, caller as never)).catch(errorMessage)
 }
 
 void t.test('a voter admits only a server of its datacenter that is proven, known or has acl:write', async t => {

@@ -26,8 +26,10 @@ async function startPeer(t: Test, name: string, id: string | undefined, servers?
   t.teardown(() => rpc.close())
   const info = serverInfo(name, name, { ports: { raft: 0, lan: rpc.ports.lan, wan: 0 } })
   const self = { ...info, server: servers === undefined }
-  rpc.handle(methods.hello, noRequirements, () => Promise.resolve({ self, datacenter: 'dc1', servers: servers ?? [] }))
-  rpc.handle(memberMethods.heartbeat, noRequirements, () => Promise.resolve({}))
+  rpc.handle(methods.hello.name, noRequirements, () =>
+    Promise.resolve({ self, datacenter: 'dc1', servers: servers ?? [] }),
+  )
+  rpc.handle(memberMethods.heartbeat.name, noRequirements, () => Promise.resolve({}))
   registerAgeHandler(rpc, () => 0)
   return { info, address: lanAddress(info), stop: () => rpc.close() }
 }
@@ -45,7 +47,7 @@ async function setUp(t: Test) {
   t.teardown(() => {
     for (const one of [pool.selector, rpc, agentRpc]) one.close()
   })
-  await pool.call(memberMethods.heartbeat, {})
+  await pool.call(memberMethods.heartbeat.name, {})
   return {
     own,
     other,
@@ -106,7 +108,7 @@ void t.test('a server of an earlier release matches any cluster ID, and may get 
   const { pool, joiner, state, outage } = await setUp(t)
   await outage()
   await joiner.queryRemembered([(await startPeer(t, 'e1', undefined)).address])
-  await pool.call(memberMethods.heartbeat, {}, { mayRetry: true })
+  await pool.call(memberMethods.heartbeat.name, {}, { mayRetry: true })
   t.strictSame([state(), pool.clusterChange.remainingMs], [' a1 e1', 0])
 })
 

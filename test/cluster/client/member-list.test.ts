@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { followedSize, followMs, MemberListCache } from '../../../src/cluster/client/member-list.js'
+import type { HeartbeatResponse } from '../../../src/cluster/membership/membership-messages.js'
 import { lanMember } from '../../../src/cluster/member-entries.js'
-import type { HeartbeatResponse } from '../../../src/cluster/membership/types.js'
 import { seeded } from '../../support/seeded.js'
 import { agentInfo, heartbeatOf, serverInfo, startServer } from '../membership/samples.js'
 

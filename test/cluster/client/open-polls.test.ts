@@ -1,9 +1,9 @@
 import t, { type Test } from 'tap'
 import { ServerPool, serverFeed } from '../../../src/cluster/index.js'
-import { memberMethods } from '../../../src/cluster/membership/types.js'
 import type { RpcCallOptions } from '../../../src/cluster/rpc/index.js'
 import { PeerHealth } from '../../../src/cluster/rpc/peer-health.js'
 import { canceledError } from '../../../src/cluster/rpc/unreachable.js'
+import { memberMethods } from '../../../src/cluster/membership/membership-messages.js'
 import { timingsOf } from '../../../src/cluster/timings.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -46,7 +46,7 @@ async function returned(t: Test, members: number) {
   })
   while (pool.selector.addresses()[0] !== preferred) await clock.advance(1000)
   const sendHeartbeat = async (): Promise<void> => {
-    await pool.call(memberMethods.heartbeat, {})
+    await pool.call(memberMethods.heartbeat.name, {})
     await clock.advance(0)
   }
   return { clock, log, polls, preferred, other, subscription, sendHeartbeat }

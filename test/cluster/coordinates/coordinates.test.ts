@@ -149,7 +149,7 @@ void t.test(
     })
     let who: Caller = unrestrictedCaller
     const report = (body: unknown): Promise<unknown> | undefined =>
-      handlers.get(coordinateUpdateMethod)?.(body, {
+      handlers.get(coordinateUpdateMethod.name)?.(body, {
         address: '127.0.0.1',
         aborted: new LightSignal(),
         authorize: () => who,

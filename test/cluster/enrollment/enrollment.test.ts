@@ -4,10 +4,11 @@ import tls from 'node:tls'
 import type { Test } from 'tap'
 import t from 'tap'
 import { maxWaitingEnrollments, unknownTokenLimit } from '../../../src/cluster/enrollment/handler.js'
-import { readEnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
+import { enrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
 import { enrollmentHandler, requestEnrollment } from '../../../src/cluster/index.js'
 import { enrollmentProtocol } from '../../../src/cluster/rpc/enrollment-channel.js'
 import type { EnrollmentHandler } from '../../../src/cluster/rpc/types.js'
+import { readMessage } from '../../../src/cluster/rpc/message-fields.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { errorCode } from '../../../src/lib/errors.js'
 import { readEncryptionKey, type ClusterIdentity } from '../../../src/lib/tls/index.js'
@@ -201,14 +202,18 @@ void t.test('a malformed request gets a client error, changes nothing and reveal
 void t.test('a request needs a valid name, a UUID as its node ID, and three different UUIDs as secrets', async t => {
   const request = { ...newMachine('web'), secret: newJoinSecret(), server: false }
   const { secrets } = request
-  t.strictSame(readEnrollmentRequest(request), request)
+  t.strictSame(enrollmentRequest(request), request)
   for (const change of [
     { node: 'web/../db' },
     { nodeId: 'web' },
     { secrets: { ...secrets, dns: 'anonymous' } },
     { secrets: { ...secrets, dns: secrets.agent } },
   ])
-    t.throws(() => readEnrollmentRequest({ ...request, ...change }), { name: 'MusterError' }, JSON.stringify(change))
+    t.throws(
+      () => readMessage('it', enrollmentRequest, { ...request, ...change }),
+      { name: 'MusterError' },
+      JSON.stringify(change),
+    )
 })
 
 void t.test('a caller with an unknown token does not learn the name of the datacenter', async t => {

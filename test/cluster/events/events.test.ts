@@ -207,7 +207,7 @@ void t.test('a client agent neither repeats nor loses user events when it switch
     t,
     serverFeed({
       node: 'n1',
-      call: (_method, body, { signal }) => {
+      call: (_method, body, { signal } = {}) => {
         requestedRevisions.push((body as { since?: number }).since)
         return responses.length > 0
           ? Promise.resolve(responses.shift())

@@ -45,7 +45,7 @@ void t.test(
     t.equal(cluster.cloned[0], `Node id ${id} belongs to c1, which is running at 10.0.1.1`)
     const { client } = cluster.open('c8')
     const info = agentInfo('c9', 'c1', { address: '10.0.1.9' })
-    for (const method of [memberMethods.leave, memberMethods.restart]) {
+    for (const method of [memberMethods.leave.name, memberMethods.restart.name]) {
       const call = client.call('10.0.0.1:8301', method, { id, info, grace: 1000, leaves: true })
       await Promise.all([t.rejects(call, { code: 'CLUSTER_ID_IN_USE' }), pass(cluster.clock, 100)])
     }
@@ -160,7 +160,9 @@ void t.test('a cloned server on a shared etcd neither replaces nor removes the o
 
 void t.test('of two first heartbeats with one ID that arrive together, only one is accepted', async t => {
   const { calls } = await startServer(t, serverInfo('s1', 'a'))
-  const beats = ['one', 'other'].map(name => calls.call(memberMethods.heartbeat, heartbeatOf(agentInfo(name, 'c'))))
+  const beats = ['one', 'other'].map(name =>
+    calls.call(memberMethods.heartbeat.name, heartbeatOf(agentInfo(name, 'c'))),
+  )
   t.match(await Promise.allSettled(beats), [{ status: 'fulfilled' }, { reason: { code: 'CLUSTER_ID_IN_USE' } }])
 })
 

@@ -348,9 +348,13 @@ void t.test('a new leader waits one liveness lease TTL before it marks members a
 void t.test('invalid heartbeats and leave requests write nothing to the catalog', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const revision = server.catalog.revision
-  for (const body of [null, {}, { info: serverInfo('x', 'f') }, { info: agentInfo('x', 'f', { datacenter: 'dc9' }) }]) {
+  for (const body of [null, {}, { info: serverInfo('x', 'f') }]) {
     await t.rejects(server.calls.call(method.heartbeat, body), MusterError)
   }
+  await t.rejects(server.calls.call(method.heartbeat, { info: agentInfo('x', 'f', { datacenter: 'dc9' }) }), {
+    message: /Member 'x' part of wrong datacenter 'dc9'/,
+    status: 400,
+  })
   await t.rejects(server.calls.call(method.leave, { id: uuid('a'), info: serverInfo('s1', 'a') }), {
     code: 'CLUSTER_UNKNOWN_MEMBER',
   })

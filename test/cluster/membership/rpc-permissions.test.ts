@@ -20,9 +20,9 @@ async function setup(t: Test) {
 void t.test("a heartbeat, a restart and a leave each require write permission on the member's node", async t => {
   const { outcome } = await setup(t)
   for (const [method, body] of [
-    [memberMethods.heartbeat, heartbeatOf(web)],
-    [memberMethods.restart, { id: web.id, info: web, grace: 1000, leaves: false }],
-    [memberMethods.leave, { id: web.id, info: web }],
+    [memberMethods.heartbeat.name, heartbeatOf(web)],
+    [memberMethods.restart.name, { id: web.id, info: web, grace: 1000, leaves: false }],
+    [memberMethods.leave.name, { id: web.id, info: web }],
   ] as const) {
     t.equal(await outcome(callerAllowed('node:write:db', 'node:read:web'), method, body), 'ACL_DENIED', method)
     t.equal(await outcome(callerAllowed('node:write:web'), method, body), 'allowed', method)
@@ -33,11 +33,11 @@ void t.test("a heartbeat with another node's ID does not replace that node witho
   const { catalog, outcome } = await setup(t)
   await catalog.execute(register({ node: 'db', id: uuid('2'), address: '192.0.2.2' }))
   const asDb = heartbeatOf({ ...web, id: uuid('2') })
-  t.equal(await outcome(callerBoundTo('web'), memberMethods.heartbeat, asDb), 'ACL_DENIED')
-  await outcome(callerAllowed('node:write:web'), memberMethods.heartbeat, heartbeatOf(web))
+  t.equal(await outcome(callerBoundTo('web'), memberMethods.heartbeat.name, asDb), 'ACL_DENIED')
+  await outcome(callerAllowed('node:write:web'), memberMethods.heartbeat.name, heartbeatOf(web))
   await catalog.execute(memberLeft(web.id, hours(1)))
   const renamed = heartbeatOf({ ...web, name: 'shop' })
-  t.equal(await outcome(callerAllowed('node:write:shop'), memberMethods.heartbeat, renamed), 'ACL_DENIED')
+  t.equal(await outcome(callerAllowed('node:write:shop'), memberMethods.heartbeat.name, renamed), 'ACL_DENIED')
 })
 
 void t.test("only a node's agent gets the events that its token cannot read", async t => {

@@ -1,9 +1,8 @@
 import t from 'tap'
 import {
-  encodeServerReadiness,
-  readServerReadiness,
-  serverReadiness,
+  memberMethods,
   serverLostContact,
+  serverReadiness,
   type ServerReadinessInput,
 } from '../../../src/cluster/index.js'
 import { QuorumMonitor } from '../../../src/cluster/membership/quorum-monitor.js'
@@ -75,14 +74,16 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
       t.ok(readiness.hint.length > 10 && readiness.serving === (overrides.loaded ?? true), `${what}: hint`)
     }
     t.strictSame(
-      readServerReadiness(JSON.parse(JSON.stringify(encodeServerReadiness(readiness)))),
+      memberMethods.readiness.readResponse(
+        JSON.parse(JSON.stringify(memberMethods.readiness.encodeResponse(readiness))),
+      ),
       readiness,
       `${what}: wire round trip`,
     )
     t.equal(serverLostContact({ ...input, ...overrides }) !== undefined, hasLostContact, `${what}: lost contact`)
   }
   t.strictSame(serverLostContact({ ...input, msSinceQuorum: 10_000 }), { since: now - 10_000, reachable: ['a'] })
-  t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
+  t.throws(() => memberMethods.readiness.readResponse({ writable: false }), { code: 'CLUSTER_MESSAGE' })
 })
 
 t.test('a server checks once a second whether it has a quorum, with at most one check in flight', async t => {

@@ -135,7 +135,7 @@ void t.test('a server that leaves rejects membership RPCs, and another deregiste
   for (const [method, body] of [
     ['member/heartbeat', heartbeatOf(client)],
     ['member/list', {}],
-    ['member/leave', { id: client.id }],
+    ['member/leave', { id: client.id, info: client }],
   ] as const)
     await t.rejects(s1.calls.call(method, body), { code: 'CLUSTER_UNREACHABLE' }, 'the caller must try another server')
   await s1.stop()

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import t, { type Test } from 'tap'
 import { KnownServers } from '../../../src/cluster/wan/known-servers.js'
-import { readSender } from '../../../src/cluster/wan/wan-messages.js'
+import { methods } from '../../../src/cluster/wan/wan-messages.js'
 import { until } from '../../support/until.js'
 import { alive, datacenters, memberStatuses, TestDatacenter, waitForMembers, type TestServer } from './datacenters.js'
 
@@ -100,5 +100,5 @@ void t.test('a report from an earlier release does not erase the cluster ID of a
 })
 
 void t.test('a WAN message with a malformed cluster ID is rejected', async t => {
-  t.throws(() => readSender({ self: { ...info, clusterId: 'a/b' } }), { code: 'CLUSTER_MESSAGE' })
+  t.throws(() => methods.ping.readRequest({ self: { ...info, clusterId: 'a/b' } }), { code: 'CLUSTER_MESSAGE' })
 })

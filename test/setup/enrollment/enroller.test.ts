@@ -3,7 +3,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { openEnroller } from '../../../src/app/roles/enrolling-role.js'
 import { readEnrollment } from '../../../src/setup/enrollment/enrollment-file.js'
-import { readEnrollmentRequest, type EnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
+import { enrollmentRequest, type EnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
 import type { Settings } from '../../../src/config/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { MusterError } from '../../../src/lib/errors.js'
@@ -51,7 +51,7 @@ async function open(
   const requests: EnrollmentRequest[] = []
   const rpc = testRpcServer({ secured: { identity: testIdentity(), handshakeMs: 60_000 } })
   rpc.handleEnrollments(async body => {
-    if (requests.push(readEnrollmentRequest(body)) === 1 && rejection !== undefined)
+    if (requests.push(enrollmentRequest(body)) === 1 && rejection !== undefined)
       throw new MusterError(rejection, 'rejected', { status: 409 })
     return { ...grant, ...granted }
   })

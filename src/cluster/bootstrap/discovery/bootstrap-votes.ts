@@ -14,9 +14,9 @@ import type { CatalogSummary } from '../../server-messages.js'
 
 /** The persisted part of the election. `vote.to` is the candidate's node ID, which may be this server's own. */
 export interface BootstrapRecord {
-  readonly vote?: { readonly to: string; readonly token: string }
+  readonly vote?: { readonly to: string; readonly token: string } | undefined
   /** Set once this server has won the election. It is then bootstrapping, or has bootstrapped, the cluster. */
-  readonly decided?: true
+  readonly decided?: true | undefined
 }
 
 /** This server's state in the election. `self` is its node ID. */

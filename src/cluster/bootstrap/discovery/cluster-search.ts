@@ -1,6 +1,5 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { emptyClusterSteps, emptyStartFile } from '../../../store/index.js'
-import { lanAddress } from '../../addresses.js'
 import { quorum } from '../autopilot/health-rules.js'
 import {
   expectedServers,
@@ -12,14 +11,12 @@ import {
   type BootstrapAction,
   type PeerSnapshot,
 } from './bootstrap-votes.js'
-import { hasCatalogToImport, type MemberContext } from '../member-context.js'
+import { callKnownServer, hasCatalogToImport, type MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
-import { encodeVoteRequest, readVoteGranted, readVoteValidity } from './vote-messages.js'
 
 /** Number of rounds between log messages about what the search is waiting for. */
 const roundsPerProgressLog = 200
-const callTimeoutMs = 2000
 
 /** The result of a search: bootstrap a cluster, or join through another server. */
 export type SearchResult = Extract<BootstrapAction, { readonly do: 'bootstrap' | 'join' }>
@@ -118,8 +115,9 @@ export class ClusterSearch {
     const hasCatalog = hasCatalogToImport(this.#context)
     try {
       const etcd = await etcdProcess.programVersion()
-      const request = encodeVoteRequest({ from: self.id, hasCatalog, token, etcd })
-      if (readVoteGranted(await this.#call(id, methods.requestVote, request)))
+      const request = { from: self.id, hasCatalog, token, etcd }
+      const { granted, cluster } = await callKnownServer(this.#context, id, methods.requestVote, request)
+      if (granted === true && cluster === undefined)
         this.setElectionState(recordVote(this.#election, id, token, { ...this.#peers(), token: newId() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
@@ -130,18 +128,11 @@ export class ClusterSearch {
   /** Withdraws this server's vote if the candidate that holds it has abandoned that candidacy. */
   async #verifyVote(id: string, token: string): Promise<void> {
     try {
-      const isValid = readVoteValidity(await this.#call(id, methods.verifyVote, { token }))
+      const { isValid } = await callKnownServer(this.#context, id, methods.verifyVote, { token })
       if (!isValid) this.setElectionState(withdrawVote(this.#election, id, token))
     } catch (error) {
       this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }
-  }
-
-  #call(id: string, method: string, body: unknown): Promise<unknown> {
-    const { knownServers, rpc, signal } = this.#context
-    const info = knownServers.get(id)
-    if (info === undefined) return Promise.reject(new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`))
-    return rpc.call(lanAddress(info), method, body, { timeout: callTimeoutMs, signal })
   }
 
   #logProgress(): void {

@@ -6,15 +6,7 @@ import type { RpcCallOptions, RpcClient } from '../../rpc/index.js'
 import type { AgentInfo, ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { ReachableServer } from './bootstrap-votes.js'
-import {
-  methods,
-  maxServers,
-  readHello,
-  readHelloResponse,
-  type CatalogSummary,
-  type Hello,
-  type HelloResponse,
-} from '../../server-messages.js'
+import { methods, maxServers, type CatalogSummary, type Hello, type HelloResponse } from '../../server-messages.js'
 
 /**
  * What a server reports about itself in a handshake (the `join/hello` RPC): its cluster ID if it has one, its
@@ -144,8 +136,7 @@ export class KnownLanServers {
    * once a cluster exists, that holds only for the cluster's servers.
    * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
    */
-  readonly handleHello = (body: unknown, isTrusted: boolean): HelloResponse => {
-    const { from, cluster, known } = readHello(body)
+  readonly handleHello = ({ from, cluster, known }: Hello, isTrusted: boolean): HelloResponse => {
     const { self, handshakeInfo } = this.#options
     const own = handshakeInfo()
     if (from !== undefined) {
@@ -158,11 +149,11 @@ export class KnownLanServers {
     return {
       self,
       datacenter: self.datacenter,
-      ...(own.cluster !== undefined && { cluster: own.cluster }),
+      cluster: own.cluster,
       expect: own.expect,
       hasCatalog: own.hasCatalog,
       catalog: own.catalog,
-      ...(own.pendingEtcd !== undefined && { pendingEtcd: own.pendingEtcd }),
+      pendingEtcd: own.pendingEtcd,
       servers: this.list().slice(0, maxServers),
     }
   }
@@ -217,7 +208,7 @@ export class KnownLanServers {
       known: this.others().slice(0, maxServers),
       ...(options.anyCluster === true && { isRequested: true }),
     }
-    const response = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
+    const response = await methods.hello.call(rpc, address, hello, options)
     this.#assertCompatible(response.self, response.cluster)
     for (const info of response.servers) this.#learnFromOthers(info)
     return response
@@ -271,8 +262,8 @@ export class KnownLanServers {
     const own = handshakeInfo().cluster ?? previousCluster?.()
     if (own === undefined) return false
     const address = lanAddress(known)
-    const response = await rpc.call(address, methods.hello, { known: [] }, { signal, timeout: timingMs.hello })
-    const { self, cluster = own } = readHelloResponse(response)
+    const response = await methods.hello.call(rpc, address, { known: [] }, { signal, timeout: timingMs.hello })
+    const { self, cluster = own } = response
     if (self.id === known.id) return false
     if (cluster !== own) onOtherCluster?.(address, cluster)
     // While this server has no cluster, an address that now has a client agent also counts as reused. This server would

@@ -2,8 +2,8 @@ import { pause } from '../../../lib/async/pause.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { lanAddress, raftAddress } from '../../addresses.js'
 import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
-import { asMessageText, isUnreachable, MessageReader } from '../../rpc/index.js'
-import { methods } from '../../server-messages.js'
+import { asMessageText, isUnreachable } from '../../rpc/index.js'
+import { methods, type PortCheck, type PortCheckResult } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
 import type { MemberContext } from '../member-context.js'
 
@@ -12,20 +12,6 @@ import type { MemberContext } from '../member-context.js'
  * `stuck`: how long another server counts as stuck after it last reported that.
  */
 const timingMs = { round: 2000, call: 4000, stuck: 10_000 }
-
-/** With `id`, the other server connects back to the caller. `isStuck`: the caller has no working cluster. */
-interface CheckRequest {
-  readonly id?: string
-  readonly isListening?: boolean
-  readonly isStuck?: boolean
-}
-
-/** `isListening`: the server's etcd runs. `clusterPort`, `raftPort`: why it cannot reach that port of the caller. */
-interface CheckResponse {
-  readonly isListening: boolean
-  readonly clusterPort?: string | undefined
-  readonly raftPort?: string | undefined
-}
 
 /**
  * Finds out why a server has no working cluster, by checking the cluster port and the Raft port between it and each
@@ -62,18 +48,17 @@ export class PortChecks {
   }
 
   /** Handles `methods.checkPorts`. It connects only to the addresses that it already knows for the caller. */
-  async handle(body: unknown): Promise<CheckResponse> {
+  async handle(request: PortCheck): Promise<PortCheckResult> {
     const { knownServers, etcdProcess, clock, signal } = this.#context
-    const request = new MessageReader(body, 'a port check')
-    const caller = knownServers.get(request.optionalText('id') ?? '')
+    const caller = knownServers.get(request.id ?? '')
     if (caller === undefined) return { isListening: isListening(this.#context) }
-    if (request.flag('isStuck')) this.#stuckAt.set(caller.id, clock.monotonic())
+    if (request.isStuck === true) this.#stuckAt.set(caller.id, clock.monotonic())
     const [clusterPort, raftPort] = await Promise.all([
       knownServers.hello(lanAddress(caller), signal).then(
         () => undefined,
         (error: unknown) => asMessageText(errorMessage(error)),
       ),
-      request.flag('isListening') ? etcdProcess.connectError(raftAddress(caller)) : undefined,
+      request.isListening === true ? etcdProcess.connectError(raftAddress(caller)) : undefined,
     ])
     return { isListening: isListening(this.#context), clusterPort, raftPort }
   }
@@ -103,19 +88,8 @@ export async function checkRaftPort(context: MemberContext, server: ServerInfo):
   return error === undefined ? undefined : raftPortFailure(context.self, server, error)
 }
 
-async function requestCheck(
-  { rpc, signal }: MemberContext,
-  server: ServerInfo,
-  request: CheckRequest,
-): Promise<CheckResponse> {
-  const body = await rpc.call(lanAddress(server), methods.checkPorts, request, { timeout: timingMs.call, signal })
-  const response = new MessageReader(body, 'the result of a port check')
-  return {
-    isListening: response.flag('isListening'),
-    clusterPort: response.optionalText('clusterPort'),
-    raftPort: response.optionalText('raftPort'),
-  }
-}
+const requestCheck = ({ rpc, signal }: MemberContext, server: ServerInfo, request: PortCheck) =>
+  methods.checkPorts.call(rpc, lanAddress(server), request, { timeout: timingMs.call, signal })
 
 const isListening = ({ etcdProcess: { state } }: MemberContext): boolean => state === 'starting' || state === 'running'
 

@@ -3,10 +3,9 @@
 
 import { randomUUID } from 'node:crypto'
 import type { CatalogReads } from '../../../catalog/index.js'
-import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { errorCode } from '../../../lib/errors.js'
-import { MessageReader, type RpcServer } from '../../rpc/index.js'
-import { methods, readServer, type RaftJoinResponse } from '../../server-messages.js'
+import type { RpcServer } from '../../rpc/index.js'
+import { methods } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
 import { openFormationRecord } from '../formation-record.js'
 import { checkJoinPermission, joinRequirements } from '../join/join-permission.js'
@@ -23,10 +22,8 @@ export function registerSecondServerHandler(
   admit: (server: ServerInfo) => Promise<void>,
   catalog: CatalogReads,
 ): void {
-  rpc.handle(methods.joinRaft, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
-    const server = readServer(fieldsOf(body).server)
+  methods.joinRaft.handle(rpc, joinRequirements, async ({ server, agentToken }, caller) => {
     checkDatacenter(server, self())
-    const agentToken = new MessageReader(body, 'a join request').optionalText('agentToken')
     const rejection = raftRejection(catalog, { id: server.id, info: server, agentToken })
     if (errorCode(rejection) !== 'ACL_DENIED') checkJoinPermission(await caller.authorize(), server, catalog)
     if (rejection !== undefined) throw rejection

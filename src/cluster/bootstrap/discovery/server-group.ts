@@ -10,9 +10,9 @@ import { FormationRecord } from '../formation-record.js'
 import { joinAddresses, describeTargets, retryJoin } from '../../join.js'
 import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
 import { RecentFailures } from '../../recent-failures.js'
-import { encodeHelloResponse, readHello, methods } from '../../server-messages.js'
+import { methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
-import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
+import type { RpcRequirements, RpcHandler } from '../../rpc/index.js'
 import { serversOnly, openToAgents } from '../../rpc-requirements.js'
 
 const leaderPollMs = 1000
@@ -62,15 +62,14 @@ export class ServerGroup {
     )
     if (left === true) this.record.set({ left: undefined, known: this.knownServers.others() })
     else this.#persistKnown()
-    options.server.handle(methods.hello, openToAgents, (body, { isClient, isServer }) => {
+    methods.hello.handle(options.server, openToAgents, (hello, { isClient, isServer }) => {
       // A server that has left still names the remaining servers to its client agents.
-      if (readHello(body).from?.server !== false) this.#assertRunning()
+      if (hello.from?.server !== false) this.#assertRunning()
       const isTrusted = !this.signal.aborted && !isClient && (handshakeInfo().cluster === undefined || isServer())
-      return Promise.resolve(encodeHelloResponse(this.knownServers.handleHello(body, isTrusted)))
+      return this.knownServers.handleHello(hello, isTrusted)
     })
-    this.handle(methods.left, serversOnly, body => {
-      this.knownServers.forget(new MessageReader(body, 'a farewell').text('id'))
-      return Promise.resolve({})
+    methods.left.handle(this, serversOnly, ({ id }) => {
+      this.knownServers.forget(id)
     })
   }
 
@@ -170,7 +169,7 @@ export class ServerGroup {
     await Promise.allSettled(
       this.knownServers
         .others()
-        .map(info => client.call(lanAddress(info), methods.left, { id: self.id }, { timeout: 2000 })),
+        .map(info => methods.left.call(client, lanAddress(info), { id: self.id }, { timeout: 2000 })),
     )
   }
 

@@ -1,9 +1,7 @@
 import { errorMessage } from '../../../lib/errors.js'
-import { lanAddress } from '../../addresses.js'
 import { methods, type ServerRaftStatus } from '../../server-messages.js'
-import type { MemberContext } from '../member-context.js'
+import { callKnownServer, type MemberContext } from '../member-context.js'
 import { nextSecurityStep, type RolloutServer, type ServerSecurity } from './security-rollout.js'
-import { encodeSecurity, readServerSecurity } from './security-messages.js'
 
 export interface PeerSecurityUpdaterDeps {
   readonly context: Pick<
@@ -15,8 +13,7 @@ export interface PeerSecurityUpdaterDeps {
   readonly moveLeader: (to: string) => Promise<void>
 }
 
-/** The poll interval and the RPC timeout. */
-const timingMs = { poll: 1000, call: 2000 }
+const pollMs = 1000
 
 /** Maximum number of Raft log entries that a server may lag behind and still count as caught up. */
 const maxLagEntries = 250
@@ -37,7 +34,7 @@ export class PeerSecurityUpdater {
   async tick(): Promise<void> {
     const { context, moveLeader } = this.#deps
     const now = context.clock.monotonic()
-    if (!this.#isEncryptionInUse() || now - this.#polledAt < timingMs.poll) return
+    if (!this.#isEncryptionInUse() || now - this.#polledAt < pollMs) return
     this.#polledAt = now
     try {
       const step = nextSecurityStep(await this.#servers())
@@ -50,7 +47,7 @@ export class PeerSecurityUpdater {
           proves: step.next.signingKey,
         })
         if (step.server === context.self.id) await context.etcdProcess.changePeerSecurity(step.next)
-        else await this.#call(step.server, methods.setSecurity, encodeSecurity(step.next))
+        else await callKnownServer(context, step.server, methods.setSecurity, step.next)
       }
     } catch (error) {
       context.log.debug('failed to update the peer security of a server; will retry', { reason: errorMessage(error) })
@@ -87,13 +84,7 @@ export class PeerSecurityUpdater {
   }
 
   async #fetchSecurity(id: string): Promise<ServerSecurity> {
-    const { self, etcdProcess } = this.#deps.context
-    return id === self.id ? etcdProcess.security : readServerSecurity(await this.#call(id, methods.security, {}))
-  }
-
-  async #call(id: string, method: string, body: unknown): Promise<unknown> {
-    const { knownServers, rpc, signal } = this.#deps.context
-    const info = knownServers.get(id)
-    return info === undefined ? undefined : rpc.call(lanAddress(info), method, body, { timeout: timingMs.call, signal })
+    const { context } = this.#deps
+    return id === context.self.id ? context.etcdProcess.security : callKnownServer(context, id, methods.security, {})
   }
 }

@@ -4,7 +4,7 @@
 import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import { MessageReader, type RpcClient } from '../../rpc/index.js'
+import type { RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
@@ -109,13 +109,9 @@ export class Admission {
 
   /** Calls the server back to check that this join attempt is its current one. */
   async #isJoining(server: ServerInfo, attemptId: string): Promise<boolean> {
-    const response = await this.#options.rpc.call(
-      lanAddress(server),
-      methods.joinStatus,
-      { token: attemptId },
-      { timeout: 2000 },
-    )
-    return new MessageReader(response, 'the response').flag('entering')
+    const { rpc } = this.#options
+    const response = await methods.joinStatus.call(rpc, lanAddress(server), { token: attemptId }, { timeout: 2000 })
+    return response.entering
   }
 }
 

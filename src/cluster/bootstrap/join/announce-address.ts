@@ -29,9 +29,9 @@ export async function announceAddress({
     for (const { info, cluster } of knownServers.responding()) {
       if (cluster === undefined || cluster !== record.data.cluster) continue
       try {
-        await rpc.call(
+        await methods.updateAddress.call(
+          rpc,
           lanAddress(info),
-          methods.updateAddress,
           { id: self.id, peerUrl: etcdProcess.peerUrl },
           { timeout: timingMs.call, signal },
         )

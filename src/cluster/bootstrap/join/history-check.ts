@@ -6,8 +6,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { CommittedEntry } from '../../../store/etcd/supervisor/index.js'
 import { lanAddress } from '../../addresses.js'
-import { MessageReader } from '../../rpc/index.js'
-import { methods } from '../../server-messages.js'
+import { methods, type LogComparison } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
 import type { MemberContext } from '../member-context.js'
 
@@ -51,14 +50,12 @@ export class HistoryCheck {
     const { self, record, rpc, signal } = this.#context
     if (this.#entry === undefined) return false
     const request = { id: self.id, cluster: record.data.cluster ?? '', ...this.#entry }
-    const hasDiverged = await Promise.any(
-      servers.map(async server => {
-        const body = await rpc.call(lanAddress(server), methods.compareLog, request, { timeout: timingMs.call, signal })
-        return new MessageReader(body, 'a log comparison').flag('hasDiverged')
-      }),
+    const options = { timeout: timingMs.call, signal }
+    const response = await Promise.any(
+      servers.map(server => methods.compareLog.call(rpc, lanAddress(server), request, options)),
     ).catch(() => undefined)
-    if (hasDiverged === false) this.forget()
-    return hasDiverged === true
+    if (response?.hasDiverged === false) this.forget()
+    return response?.hasDiverged === true
   }
 }
 
@@ -68,18 +65,16 @@ export class HistoryCheck {
  */
 export async function compareLog(
   { admin, member, etcdProcess }: MemberContext,
-  body: unknown,
+  { id, cluster, index, digest }: LogComparison,
 ): Promise<{ readonly hasDiverged: boolean }> {
   const notLeader = new MusterError('STORE_NO_LEADER', 'this server is not the leader of that cluster')
   if (!member.leader.isSelf) throw notLeader
-  const request = new MessageReader(body, 'a log comparison')
   const members = await admin.members(true)
   const status = await admin.status()
-  if (status.leader !== status.member || status.cluster !== request.text('cluster')) throw notLeader
+  if (status.leader !== status.member || status.cluster !== cluster) throw notLeader
   // A removed server learns of that in other ways. After a recovery, its log is expected to differ.
-  if (!members.some(({ name }) => name === request.text('id'))) return { hasDiverged: false }
-  const index = request.number('index')
+  if (!members.some(({ name }) => name === id)) return { hasDiverged: false }
   if (index > status.raftIndex) return { hasDiverged: true }
   const entry = await etcdProcess.committedEntry(index)
-  return { hasDiverged: entry !== undefined && entry.digest !== request.text('digest') }
+  return { hasDiverged: entry !== undefined && entry.digest !== digest }
 }

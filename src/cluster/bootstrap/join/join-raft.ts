@@ -7,8 +7,7 @@ import { lanAddress } from '../../addresses.js'
 import { pause } from '../../../lib/async/pause.js'
 import { hasCatalogToImport, stopAndDiscardData, pollUntil, type MemberContext } from '../member-context.js'
 import { checkRaftPort } from '../discovery/port-checks.js'
-import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
-import { MessageReader } from '../../rpc/index.js'
+import { methods } from '../../server-messages.js'
 
 /** The delay between join requests, and the timeouts for being added as a learner and for being promoted to voter. */
 const timingMs = { retry: 300, admission: 30_000, promotion: 120_000 }
@@ -29,19 +28,17 @@ export async function joinRaft(
   await assertRaftReachable(context, viaServer)
   const deadline = clock.monotonic() + timingMs.admission
   while (!signal.aborted && clock.monotonic() < deadline) {
-    const response = readRaftJoinResponse(
-      await rpc.call(
-        lanAddress(viaServer),
-        methods.joinRaft,
-        {
-          server: context.self,
-          peerUrl: etcdProcess.peerUrl,
-          token: attemptId,
-          agentToken: context.agentToken?.(),
-          etcd: await etcdProcess.programVersion(),
-        },
-        { timeout: 15_000, signal, token: aclToken() },
-      ),
+    const response = await methods.joinRaft.call(
+      rpc,
+      lanAddress(viaServer),
+      {
+        server: context.self,
+        peerUrl: etcdProcess.peerUrl,
+        token: attemptId,
+        agentToken: context.agentToken?.(),
+        etcd: await etcdProcess.programVersion(),
+      },
+      { timeout: 15_000, signal, token: aclToken() },
     )
     if ('wait' in response) {
       log.debug('waiting to be admitted to Raft', { reason: response.wait })
@@ -107,7 +104,7 @@ export async function othersHaveLeader(
 ): Promise<boolean> {
   for (const other of knownServers.responding().filter(one => one.cluster !== undefined && one.cluster === cluster)) {
     try {
-      await rpc.call(lanAddress(other.info), methods.members, {}, { timeout: 2000, signal })
+      await methods.members.call(rpc, lanAddress(other.info), {}, { timeout: 2000, signal })
       return true
     } catch (error) {
       log.debug('failed to get the cluster members from a server', {
@@ -130,21 +127,12 @@ export async function wasRemoved(
   for (const { info, cluster } of knownServers.responding()) {
     if (cluster !== local.cluster) continue
     try {
-      const response = await rpc.call(lanAddress(info), methods.members, {}, { timeout: 2000, signal })
-      if (confirmsRemoval(response, local)) return true
+      const list = await methods.members.call(rpc, lanAddress(info), {}, { timeout: 2000, signal })
+      if (list.cluster === cluster && list.members.length > 0 && !list.members.includes(local.member)) return true
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       log.debug('failed to get the cluster members from a server', { server: info.name, reason: errorMessage(error) })
     }
   }
   return false
-}
-
-function confirmsRemoval(
-  response: unknown,
-  { cluster, member }: { readonly cluster: string; readonly member: string },
-): boolean {
-  const list = new MessageReader(response, 'the list of members')
-  const members = list.list('members', maxServers, String)
-  return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)
 }

@@ -52,7 +52,7 @@ async function requestRemoval(
       hint: 'leave once the cluster has a leader again, or stop this server',
     })
   try {
-    await rpc.call(lanAddress(leader), methods.remove, { id: self.id, cause }, { timeout: 10_000 })
+    await methods.remove.call(rpc, lanAddress(leader), { id: self.id, cause }, { timeout: 10_000 })
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
     log.debug('failed to ask the leader to remove this server', {
@@ -80,7 +80,7 @@ export async function releaseMembership({
 }: Pick<MemberContext, 'self' | 'knownServers' | 'rpc' | 'log'>): Promise<void> {
   for (const info of knownServers.others()) {
     try {
-      await rpc.call(lanAddress(info), methods.remove, { id: self.id, cause }, { timeout: 10_000 })
+      await methods.remove.call(rpc, lanAddress(info), { id: self.id, cause }, { timeout: 10_000 })
       return
     } catch (error) {
       if (!(error instanceof MusterError)) throw error

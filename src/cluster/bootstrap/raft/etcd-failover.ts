@@ -6,7 +6,7 @@ import type { Failover, RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { lanAddress } from '../../addresses.js'
-import { methods, readServerRaftStatus } from '../../server-messages.js'
+import { methods } from '../../server-messages.js'
 import { fixedTimings } from '../../timings.js'
 import type { Formation } from '../types.js'
 
@@ -123,7 +123,7 @@ export class EtcdFailover implements Failover {
     const others = formation.servers().filter(({ id }) => id !== self && !formation.isDamaged(id))
     return Promise.any(
       others.map(async server => {
-        const other = readServerRaftStatus(await rpc.call(lanAddress(server), methods.status, {}, options))
+        const other = await methods.status.call(rpc, lanAddress(server), {}, options)
         const isUsable = local === 'down' || other.leader === other.member
         if (!isUsable || other.learner || other.cluster !== cluster) throw new Error('not usable')
         return true

@@ -9,21 +9,14 @@ import {
   type ConfigurationStore,
   type StoredConfiguration,
 } from '../autopilot/index.js'
-import { isUnreachable, MessageReader, type RpcClient } from '../../rpc/index.js'
-import type {
-  AutopilotConfiguration,
-  ClusterOperator,
-  OperatorReadOptions,
-  RaftServer,
-  ServerHealth,
-} from '../../types.js'
+import { isUnreachable, type RpcClient, type RpcMethod } from '../../rpc/index.js'
+import type { AutopilotConfiguration, ClusterOperator, OperatorReadOptions, RaftServer } from '../../types.js'
 import { lanAddress, peerAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
-import { methods, maxServers } from '../../server-messages.js'
+import { methods, type AutopilotHealth } from '../../server-messages.js'
 import type { LocalEtcdMember } from './local-member.js'
 import { unknownPeer } from './unknown-peer.js'
 import { isUnidentified } from './voter-names.js'
-import { isMemberStatus } from '../../../catalog/index.js'
 import type { RecordRaftChange } from '../types.js'
 import type { Cause } from '../../../model/changes.js'
 
@@ -158,16 +151,12 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /** Returns the leader's health report, or this server's with `stale` or if the leader's agent is unreachable. */
-  async health({ stale = false }: OperatorReadOptions = {}): Promise<{
-    readonly healthy: boolean
-    readonly failureTolerance: number
-    readonly servers: readonly ServerHealth[]
-  }> {
+  async health({ stale = false }: OperatorReadOptions = {}): Promise<AutopilotHealth> {
     if (!stale) await this.#catchUp()
     const { autopilot, member } = this.#options
     if (stale || member.leader.isSelf) return autopilot.health()
     try {
-      return readHealth(await this.#callLeader(methods.health, {}))
+      return await this.#callLeader(methods.health, {})
     } catch (error) {
       if (!isUnreachable(error)) throw error
       // The leader's agent may be down while its etcd still leads. Operators need health most at that time, so check
@@ -242,11 +231,11 @@ export class RaftOperator implements ClusterOperator {
     return target.name
   }
 
-  async #callLeader(method: string, body: unknown): Promise<unknown> {
+  async #callLeader<Request, Response>(method: RpcMethod<Request, Response>, request: Request): Promise<Response> {
     const { member, knownServers, rpc } = this.#options
     const leader = knownServers.get(member.leaderNodeId)
     if (leader === undefined) throw noLeader()
-    return rpc.call(lanAddress(leader), method, body, { timeout: 10_000 })
+    return method.call(rpc, lanAddress(leader), request, { timeout: 10_000 })
   }
 
   /**
@@ -271,41 +260,3 @@ export class RaftOperator implements ClusterOperator {
 }
 
 const noLeader = (): MusterError => new MusterError('STORE_NO_LEADER', 'No cluster leader')
-
-interface AutopilotHealth {
-  readonly healthy: boolean
-  readonly failureTolerance: number
-  readonly servers: readonly ServerHealth[]
-}
-
-/**
- * Parses the leader's response.
- * @throws MusterError CLUSTER_MESSAGE
- */
-function readHealth(body: unknown): AutopilotHealth {
-  const reader = new MessageReader(body, 'the health of the servers')
-  return {
-    healthy: reader.flag('healthy'),
-    failureTolerance: reader.number('failureTolerance'),
-    servers: reader.list('servers', maxServers, readServerHealth),
-  }
-}
-
-function readServerHealth(item: unknown): ServerHealth {
-  const reader = new MessageReader(item, 'the health of a server')
-  const status = reader.text('status')
-  return {
-    id: reader.text('id'),
-    name: reader.text('name'),
-    address: reader.text('address'),
-    status: isMemberStatus(status) ? status : 'failed',
-    version: reader.text('version'),
-    leader: reader.flag('leader'),
-    voter: reader.flag('voter'),
-    lastContact: reader.has('lastContact') ? reader.number('lastContact') : undefined,
-    lastTerm: reader.number('lastTerm'),
-    lastIndex: reader.number('lastIndex'),
-    healthy: reader.flag('healthy'),
-    stableSince: reader.number('stableSince'),
-  }
-}

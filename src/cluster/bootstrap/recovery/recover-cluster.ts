@@ -8,7 +8,6 @@ import { methods } from '../../server-messages.js'
 import { isAhead, type RaftPosition } from './position.js'
 import { isSelf } from './recovery-request.js'
 import type { SurvivingServer } from './recovery-file.js'
-import { MessageReader } from '../../rpc/index.js'
 
 /**
  * Recovers from the loss of a majority, as a last resort. The surviving servers, which the operator lists in
@@ -91,13 +90,5 @@ async function fetchPosition(
   const known = knownServers.others().find(info => info.id === other.id || raftAddress(info) === other.address)
   const address =
     known === undefined ? hostPort(parseHostPort(other.address, 0)?.host ?? '', self.ports.lan) : lanAddress(known)
-  try {
-    const response = new MessageReader(
-      await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }),
-      'a position',
-    )
-    return { id: response.text('id'), term: response.number('term'), index: response.number('index') }
-  } catch {
-    return undefined
-  }
+  return methods.recovery.call(rpc, address, {}, { timeout: 1000, signal }).catch(() => undefined)
 }

@@ -61,7 +61,7 @@ export class FeedBarriers {
     const confirmed = deferred<boolean>()
     this.#pending = confirmed
     const request = { stream: stream.id, datacenter, barrier: ++this.#lastId }
-    rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch(() => {
+    viewMethods.barrier.call(rpc, stream.address, request, { timeout: barrierTimeoutMs }).catch(() => {
       confirmed.resolve(false)
     })
     const isConfirmed = await waitAtMost(clock, barrierTimeoutMs, confirmed.promise)

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../../lib/errors.js'
 import type { WatchedStream } from './stream-watchdog.js'
-import { encodeViewStreamRequest, viewKey, viewMethods, type ViewSubscriptionRequest } from './view-messages.js'
+import { viewKey, viewMethods, type ViewStreamRequest, type ViewSubscriptionRequest } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
 
 /** Reports to the server of a feed's stream which views to add and remove, one request at a time. */
@@ -26,10 +26,11 @@ export class FeedSubscriptions {
   }
 
   /** Returns the request that opens a stream with all views. It replaces the pending changes. */
-  restart(stream: WatchedStream, views: readonly ViewSubscriptionRequest[]): object {
+  restart(stream: WatchedStream, views: readonly ViewSubscriptionRequest[]): unknown {
     this.#clear()
     // Needed for a rolling upgrade from 0.8.0, whose servers send status lines only on request.
-    return { ...this.#encode(stream, views, []), withStatus: true }
+    const request = { ...this.#request(stream, views, []), withStatus: true }
+    return viewMethods.stream.encodeRequest(request)
   }
 
   /** Sends the pending changes if the stream is open. */
@@ -40,10 +41,10 @@ export class FeedSubscriptions {
     // Batch the requests made in the same tick.
     await Promise.resolve()
     for (let stream = this.#stream(); stream !== undefined && this.#canSend(stream); stream = this.#stream()) {
-      const request = this.#encode(stream, [...this.#pendingAdds.values()], this.#pendingRemovals)
+      const request = this.#request(stream, [...this.#pendingAdds.values()], this.#pendingRemovals)
       this.#clear()
       try {
-        await rpc.call(stream.address, viewMethods.update, request, {
+        await viewMethods.update.call(rpc, stream.address, request, {
           signal: stream.controller.signal,
           timeout: rpc.timings.patienceMs,
         })
@@ -65,18 +66,12 @@ export class FeedSubscriptions {
     this.#pendingRemovals = []
   }
 
-  #encode(
+  #request(
     { id }: WatchedStream,
     add: readonly ViewSubscriptionRequest[],
     remove: readonly ViewSubscriptionRequest[],
-  ): object {
+  ): ViewStreamRequest {
     const { datacenter, rateLimit } = this.#options
-    return encodeViewStreamRequest({
-      stream: id,
-      add,
-      remove,
-      rateLimit: rateLimit?.(),
-      ...(datacenter !== undefined && { datacenter }),
-    })
+    return { stream: id, add, remove, rateLimit: rateLimit?.(), datacenter }
   }
 }

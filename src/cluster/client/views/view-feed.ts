@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
 import { closingController } from '../../../lib/async/closing-controller.js'
-import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { isUnreachable } from '../../rpc/index.js'
 import { findCurrentServer } from '../../server-age.js'
@@ -8,14 +7,7 @@ import { fixedTimings } from '../../timings.js'
 import { FeedBarriers } from './feed-barriers.js'
 import { FeedSubscriptions } from './feed-subscriptions.js'
 import { StreamWatchdog, type WatchedStream } from './stream-watchdog.js'
-import {
-  readStatus,
-  readUpdate,
-  viewMethods,
-  type StreamStatus,
-  type ViewSubscriptionRequest,
-  type ViewUpdate,
-} from './view-messages.js'
+import { viewMethods, type StreamStatus, type ViewSubscriptionRequest, type ViewUpdate } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
 import { LightSignal } from '../../../lib/async/light-signal.js'
 
@@ -200,9 +192,9 @@ export class ViewFeed {
     try {
       const request = this.#subscriptions.restart(stream, this.#target.requests())
       const receive = (line: unknown): void => {
-        this.#receive(stream, line)
+        this.#receive(stream, viewMethods.stream.readResponse(line))
       }
-      await rpc.stream(address, viewMethods.stream, request, receive, controller.signal, {
+      await rpc.stream(address, viewMethods.stream.name, request, receive, controller.signal, {
         mayRetry: true,
         mayDefer: this.#options.mayDefer === true,
       })
@@ -220,19 +212,18 @@ export class ViewFeed {
     return stream.statusCount > 0
   }
 
-  #receive(stream: FeedStream, line: unknown): void {
+  #receive(stream: FeedStream, line: StreamStatus | ViewUpdate): void {
     const now = this.#options.clock.monotonic()
     const wasCurrent = this.age === 0
     stream.lastLineAt = now
     stream.isOverdue = false
-    // On the wire, the field `hello` marks a status line.
-    if ('hello' in fieldsOf(line)) {
-      this.#onStatus(stream, readStatus(line), now)
+    if ('age' in line) {
+      this.#onStatus(stream, line, now)
       return
     }
     const { age } = stream.status
     if (wasCurrent) this.#currentAt = now
-    if (!this.#target.apply(readUpdate(line), age > 0)) stream.hasIgnoredData = true
+    if (!this.#target.apply(line, age > 0)) stream.hasIgnoredData = true
     else if (age > 0) this.#currentAt = Math.min(this.#currentAt, now - age)
   }
 

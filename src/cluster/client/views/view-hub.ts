@@ -7,7 +7,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { FanOutPacer, minPacedReceivers } from '../../../lib/async/fan-out-pacer.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
-import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
+import type { RpcRequirements, RpcServer, RpcSink } from '../../rpc/index.js'
 import { timingsOf } from '../../timings.js'
 import { LiveView, viewResources } from './live-view.js'
 import { ViewStream, type SharedView } from './view-stream.js'
@@ -15,7 +15,6 @@ import {
   isExact,
   maxViews,
   noFingerprint,
-  readViewStreamRequest,
   viewKey,
   viewMethods,
   type ViewId,
@@ -98,25 +97,19 @@ export class ViewHub {
    * another datacenter to agents that cannot reach it directly, or undefined if the datacenter is unknown.
    */
   register(server: RpcServer, hubOfDatacenter: (datacenter: string) => ViewHub | undefined = () => undefined): void {
-    const hubOf = (datacenter: string): ViewHub => {
+    const hubOf = (datacenter = ''): ViewHub => {
       const hub = datacenter === '' ? this : hubOfDatacenter(datacenter)
       if (hub === undefined) throw new MusterError('CLUSTER_NO_DATACENTER', 'No path to datacenter', { status: 500 })
       return hub
     }
-    server.handleStream(viewMethods.stream, viewAccess, async (body, caller, sink) => {
-      const requested = readViewStreamRequest(body)
+    server.handleStream(viewMethods.stream.name, viewAccess, async (body, caller, sink) => {
+      const requested = viewMethods.stream.readRequest(body)
       await hubOf(requested.datacenter).#serve(requested, sink, caller.aborted)
     })
-    server.handle(viewMethods.update, viewAccess, async body => {
-      const requested = readViewStreamRequest(body)
-      await hubOf(requested.datacenter).#updateSubscriptions(requested)
-      return {}
-    })
-    server.handle(viewMethods.barrier, viewAccess, async body => {
-      const request = new MessageReader(body, 'a barrier request')
-      await hubOf(request.text('datacenter')).#barrier(request.text('stream'), request.number('barrier'))
-      return {}
-    })
+    viewMethods.update.handle(server, viewAccess, request => hubOf(request.datacenter).#updateSubscriptions(request))
+    viewMethods.barrier.handle(server, viewAccess, request =>
+      hubOf(request.datacenter).#barrier(request.stream, request.barrier),
+    )
   }
 
   async #barrier(id: string, barrier: number): Promise<void> {

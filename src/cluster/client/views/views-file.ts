@@ -1,9 +1,10 @@
 import { yieldIfDue } from '../../../lib/async/in-slices.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
-import { MessageReader } from '../../rpc/index.js'
-import { readDescribedToken, type DescribedToken } from '../token-resolver.js'
-import { isExact, readUpdate } from './view-messages.js'
+import { number, object, optional } from '../../../lib/json/decoders.js'
+import { describedTokenFields, type DescribedToken } from '../token-resolver.js'
+import { isExact, viewUpdate } from './view-messages.js'
 import type { SavedView } from './views-types.js'
+import { items, readMessage, text } from '../../rpc/index.js'
 
 /*
  * The format of the file that lets a client agent serve DNS after a restart during an outage.
@@ -18,7 +19,7 @@ export interface ViewsFile {
   readonly nodeId: string
   readonly datacenter: string
   /** With ACLs, the SHA-256 of the DNS token and its permissions as a server last reported them. */
-  readonly token?: DescribedToken & { readonly hash: string }
+  readonly token?: (DescribedToken & { readonly hash: string }) | undefined
   readonly datacenters: readonly {
     /** '' for the agent's own. */
     readonly name: string
@@ -47,28 +48,24 @@ export async function encodeViewsFile({ datacenters, ...head }: ViewsFile): Prom
   return `${lines.join('\n')}\n`
 }
 
+const headFields = object({
+  nodeId: text,
+  datacenter: text,
+  token: optional(object({ ...describedTokenFields, hash: text })),
+  datacenters: items(object({ name: text, currentAt: number }), 1024),
+})
+
 /** @throws if the text is not such a file */
-export function decodeViewsFile(text: string): ViewsFile {
-  const [first, ...lines] = text
+export function decodeViewsFile(content: string): ViewsFile {
+  const [first, ...lines] = content
     .trimEnd()
     .split('\n')
     .map((line): unknown => JSON.parse(line))
-  const head = new MessageReader(first, 'the first line')
-  const views = lines.map(line => ({ datacenter: fieldsOf(line).datacenter, ...readUpdate(line) }))
-  return {
-    nodeId: head.text('nodeId'),
-    datacenter: head.text('datacenter'),
-    ...(head.has('token') && {
-      token: { ...readDescribedToken(fieldsOf(first).token), hash: head.object('token').text('hash') },
-    }),
-    datacenters: head.list('datacenters', 1024, value => {
-      const one = new MessageReader(value, 'a datacenter')
-      const name = one.text('name')
-      return {
-        name,
-        currentAt: one.number('currentAt'),
-        views: views.filter(({ datacenter, kind }) => datacenter === name && !isExact(kind)),
-      }
-    }),
-  }
+  const head = readMessage('the first line', headFields, first)
+  const views = lines.map(line => ({
+    datacenter: fieldsOf(line).datacenter,
+    ...readMessage('a view', viewUpdate, line),
+  }))
+  const viewsOf = (name: string) => views.filter(({ datacenter, kind }) => datacenter === name && !isExact(kind))
+  return { ...head, datacenters: head.datacenters.map(one => ({ ...one, views: viewsOf(one.name) })) }
 }

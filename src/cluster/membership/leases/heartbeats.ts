@@ -24,8 +24,9 @@ import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
 import { shouldReuseLease } from './lease-reuse.js'
 import { LostConnections, type LostConnectionsDeps } from './lost-connections.js'
-import type { Heartbeat, MembershipOptions } from '../types.js'
+import type { MembershipOptions } from '../types.js'
 import { heartbeatCause } from '../causes.js'
+import type { Heartbeat } from '../membership-messages.js'
 
 /*
  * The server side of heartbeats. A member's arrival is the data that a heartbeat writes to the catalog.

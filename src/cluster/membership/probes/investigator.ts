@@ -4,22 +4,14 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import type { StatusReport } from '../../../model/catalog/status-report.js'
 import { lanAddress } from '../../addresses.js'
-import { isPortClosed, isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
+import { isPortClosed, isUnreachable, type RpcClient, type RpcServer } from '../../rpc/index.js'
 import { serversOnly } from '../../rpc-requirements.js'
 import { fixedTimings, heartbeatJitter, timingsOf } from '../../timings.js'
 import type { ServerInfo } from '../../types.js'
 import type { LeaseGroups } from '../leases/lease-groups.js'
 import type { OverloadMonitor } from '../overload-monitor.js'
-import {
-  probeMethods,
-  proofOfLife,
-  proofOfServer,
-  encodeEvidence,
-  readEvidence,
-  readIds,
-  type Evidence,
-} from './probe-messages.js'
-import { noResponse, probe, readWitnessResponse, type ProbeResponse } from './probe.js'
+import { probeMethods, proofOfLife, proofOfServer, type Evidence, type ProbeResponse } from './probe-messages.js'
+import { noResponse, probe } from './probe.js'
 import { openReport } from './sealed-report.js'
 import type { Finding } from './suspects.js'
 
@@ -65,11 +57,7 @@ export class Investigator {
   }
 
   register(server: RpcServer): void {
-    server.handle(probeMethods.investigate, serversOnly, body => {
-      const request = new MessageReader(body, 'an investigation request')
-      const recentMs = request.has('recentMs') ? request.number('recentMs') : undefined
-      return this.#collect(readIds(request, 'ids'), recentMs).then(encodeEvidence)
-    })
+    probeMethods.investigate.handle(server, serversOnly, ({ ids, recentMs }) => this.#collect(ids, recentMs))
   }
 
   /**
@@ -81,7 +69,7 @@ export class Investigator {
     const ids = members.map(({ info }) => info.id)
     const all = await Promise.all([
       this.#collect(ids, recentMs),
-      ...otherServers().map(server => this.#request(server, { ids, recentMs })),
+      ...otherServers().map(server => this.#request(server, ids, recentMs)),
     ])
     const hasAgents = all.some(evidence => evidence.hasAgents)
     // One server that kept up is enough, because agents move to it when another does not respond.
@@ -98,10 +86,10 @@ export class Investigator {
     )
   }
 
-  async #request(server: ServerInfo, request: object): Promise<Evidence> {
+  async #request(server: ServerInfo, ids: readonly string[], recentMs: number | undefined): Promise<Evidence> {
     const options = { timeout: fixedTimings.investigateMs }
     try {
-      return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, request, options))
+      return await probeMethods.investigate.call(this.#deps.client, lanAddress(server), { ids, recentMs }, options)
     } catch {
       return { heartbeating: [], reached: [], closed: [], hasAgents: false }
     }
@@ -183,12 +171,13 @@ export class Investigator {
     members: readonly MemberRecord[],
     nonce: string,
   ): Promise<WitnessReport> {
+    const { agentRpc } = this.#deps
     const ids = members.map(member => member.info.id)
     const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
     const options = { timeout: fixedTimings.witnessMs }
     try {
-      const response = await this.#deps.agentRpc.call(lanAddress(info), probeMethods.witness, request, options)
-      return { responses: readWitnessResponse(response), isClosed: false }
+      const { proofs, reports } = await probeMethods.witness.call(agentRpc, lanAddress(info), request, options)
+      return { responses: proofs.map((proof, at) => ({ proof, report: reports[at] ?? '' })), isClosed: false }
     } catch (error) {
       return { responses: isUnreachable(error) ? undefined : [], isClosed: isPortClosed(error) }
     }

@@ -1,7 +1,9 @@
 import { isCheckStatus } from '../../../model/catalog/health.js'
 import { maxReportedEntries, type ReportedCheck, type StatusReport } from '../../../model/catalog/status-report.js'
-import { invalidMessage, MessageReader } from '../../rpc/index.js'
 import { seal, unseal } from '../../sealing.js'
+import { list, object, optional } from '../../../lib/json/decoders.js'
+import { Mismatch } from '../../../lib/json/decode-error.js'
+import { items } from '../../rpc/index.js'
 
 /*
  * A status report passes through witnesses, and any agent may send a probe. It is therefore sealed for the
@@ -18,22 +20,23 @@ export const sealReport = (probeKey: string, nonce: string, report: StatusReport
 export const readSealedReport = (value: unknown): string =>
   typeof value === 'string' && value.length <= maxLength ? value : ''
 
+const statusReport = object({
+  checks: items(reportedCheck, maxReportedEntries),
+  services: optional(list(String, maxReportedEntries)),
+})
+
 /** Returns undefined unless the report was sealed with this key and nonce, and is valid. */
 export function openReport(probeKey: string, nonce: string, sealed: string): StatusReport | undefined {
   try {
-    const report = new MessageReader(unseal(probeKey, ['status report', nonce], sealed), 'a status report')
-    return {
-      checks: report.list('checks', maxReportedEntries, readCheck),
-      ...(report.has('services') && { services: report.list('services', maxReportedEntries, String) }),
-    }
+    return statusReport(unseal(probeKey, ['status report', nonce], sealed))
   } catch {
     return undefined
   }
 }
 
-function readCheck(value: unknown): ReportedCheck {
+function reportedCheck(value: unknown): ReportedCheck {
   const [id, serviceId, status] = (Array.isArray(value) ? value : []) as readonly unknown[]
   if (typeof id === 'string' && typeof serviceId === 'string' && typeof status === 'string' && isCheckStatus(status))
     return [id, serviceId, status]
-  throw invalidMessage('a status report has an invalid check')
+  throw new Mismatch('the status of a check', value)
 }

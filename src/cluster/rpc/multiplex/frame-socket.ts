@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { Clock } from '../../../lib/async/clock.js'
-import { invalidMessage } from '../message-reader.js'
+import { invalidMessage } from '../message-fields.js'
 import { hungUpError } from '../unreachable.js'
 import {
   ackAfterBytes,

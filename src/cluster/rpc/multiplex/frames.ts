@@ -1,4 +1,4 @@
-import { invalidMessage } from '../message-reader.js'
+import { invalidMessage } from '../message-fields.js'
 import { tryParseJson } from '../../../lib/data/plain-data.js'
 
 /*

@@ -1,4 +1,4 @@
-import { invalidMessage } from '../message-reader.js'
+import { invalidMessage } from '../message-fields.js'
 import type { FrameSocket } from './frame-socket.js'
 import { frameTypes, maxDataBytes, noPayload, windowBytes } from './frames.js'
 import type { SendClass } from './send-queues.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { KnownLanServers } from '../../../../src/cluster/bootstrap/discovery/known-servers.js'
-import { readHello } from '../../../../src/cluster/server-messages.js'
+import { methods } from '../../../../src/cluster/server-messages.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { agentInfo, serverInfo } from '../../membership/samples.js'
@@ -19,7 +19,7 @@ for (const [name, response, expected] of [
     let isIntroduced = false
     const rpc = {
       call: (_address: string, _method: string, body: unknown) => {
-        isIntroduced ||= readHello(body).from !== undefined
+        isIntroduced ||= methods.hello.readRequest(body).from !== undefined
         return Promise.resolve({ datacenter: 'dc1', servers: [], ...response })
       },
     }

@@ -22,7 +22,12 @@ async function singleServer(t: Test) {
   )
   const join = (rules: string, datacenter = 'dc1') =>
     handlers[0]!(
-      { server: serverInfo('s2', '2', { datacenter }) },
+      {
+        server: serverInfo('s2', '2', { datacenter }),
+        peerUrl: 'http://10.0.0.2:8300',
+        token: 'attempt',
+        etcd: '3.5.0',
+      },
       { ...unrestrictedPeer, address: '', aborted: new LightSignal(), authorize: () => callerWith(rules) },
     )
   return { catalog, admitted, join }

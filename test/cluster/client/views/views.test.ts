@@ -3,7 +3,7 @@ import t from 'tap'
 import { Catalog, deregister, register } from '../../../../src/catalog/index.js'
 import { createRpcClient, type RpcServer } from '../../../../src/cluster/rpc/index.js'
 import { openViews, ViewHub, type Views, type ViewsOptions } from '../../../../src/cluster/index.js'
-import { readUpdate, viewMethods, type ViewUpdate } from '../../../../src/cluster/client/views/view-messages.js'
+import { viewMethods, type ViewUpdate } from '../../../../src/cluster/client/views/view-messages.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
 import { EmptyArray } from '../../../support/empty.js'
@@ -237,7 +237,7 @@ void t.test('a catalog row is streamed to client agents as its store key and its
     rpc
       .stream(
         server.address,
-        viewMethods.stream,
+        viewMethods.stream.name,
         { stream, ...wants },
         line => lines.push(line as ViewUpdate),
         end.signal,
@@ -279,7 +279,7 @@ void t.test(
   t => {
     const view = { kind: 'service', name: 'web', index: 1 }
     const rows = [['node/n1', '{}']]
-    t.strictSame(readUpdate({ ...view, rows }), {
+    t.strictSame(viewMethods.stream.readResponse({ ...view, rows }), {
       ...view,
       fingerprint: '',
       isFiltered: false,
@@ -288,7 +288,7 @@ void t.test(
       rows,
       remove: [],
     })
-    t.strictSame(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
+    t.strictSame(viewMethods.stream.readResponse({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
       ...view,
       fingerprint: '',
       isFiltered: true,
@@ -297,7 +297,11 @@ void t.test(
       rows,
       remove: ['a'],
     })
-    t.throws(() => readUpdate({ ...view, kind: 'instances', rows }), { code: 'CLUSTER_MESSAGE' }, 'without revisions')
+    t.throws(
+      () => viewMethods.stream.readResponse({ ...view, kind: 'instances', rows }),
+      { code: 'CLUSTER_MESSAGE' },
+      'without revisions',
+    )
     for (const bad of [
       { nodes: [], services: [], checks: [] },
       { rows: [['node/n1']] },
@@ -307,7 +311,7 @@ void t.test(
       { from: 1, rows: [], remove: [1] },
       { rows: [], rights: 1 },
     ])
-      t.throws(() => readUpdate({ ...view, ...bad }), { code: 'CLUSTER_MESSAGE' })
+      t.throws(() => viewMethods.stream.readResponse({ ...view, ...bad }), { code: 'CLUSTER_MESSAGE' })
     t.end()
   },
 )
@@ -325,7 +329,10 @@ void t.test('a server retains no view for a stream that closed while its request
   const empty = { stream: 'one', add: [], remove: [] }
   void rpc.stream(address, 'view/entries', empty, () => undefined, end.signal).catch(() => undefined)
   await until('the stream is open', () => hub.size.streams === 1)
-  const update = rpc.call(address, viewMethods.update, { ...empty, add: [{ kind: 'service', name: 'web', index: 99 }] })
+  const update = rpc.call(address, viewMethods.update.name, {
+    ...empty,
+    add: [{ kind: 'service', name: 'web', index: 99 }],
+  })
   await until('the request waits', () => barriers.calls.length === 1)
   end.abort()
   await until('the stream is closed', () => hub.size.streams === 0)

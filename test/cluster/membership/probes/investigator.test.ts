@@ -22,7 +22,7 @@ async function investigate(t: Test, responders: readonly string[]) {
   for (const digit of ['1', '2', '3', 'f'])
     await catalog.execute(memberAlive({ info: agentInfo(`c${digit}`, digit), tags: {}, probeKey: keyOf(digit) }))
   const call = (address: string, method: string, body: unknown): Promise<unknown> => {
-    if (method !== probeMethods.witness) return Promise.reject(unreachable(address, false, new Error('no route')))
+    if (method !== probeMethods.witness.name) return Promise.reject(unreachable(address, false, new Error('no route')))
     const { nonce } = body as { readonly nonce: string }
     return Promise.resolve({
       proofs: responders.map(digit => digit && proofOfLife(keyOf(digit), nonce)),

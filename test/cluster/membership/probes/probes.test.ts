@@ -35,7 +35,7 @@ for (const servers of [1, 3]) {
     const { catalog, clock, serverNames, clientNames } = cluster
     // Without probes, as behind a firewall, only the restored liveness markers stop the client agents from failing.
     for (const { end } of cluster.clients.values())
-      end.server.handle(probeMethods.probe, openToAgents, () => Promise.resolve({ proof: '' }))
+      end.server.handle(probeMethods.probe.name, openToAgents, () => Promise.resolve({ proof: '' }))
     const marks = [...serverNames, ...clientNames].flatMap(name => catalog.livenessMarkers.get(idOf(name)) ?? [])
     await Promise.all(marks.map(({ lease, ttl }) => catalog.revoke(lease, ttl)))
     const unmarked = () => clientNames.filter(name => catalog.livenessMarkers.get(idOf(name)) === undefined)
@@ -100,7 +100,7 @@ void t.test(
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
     for (const { end } of cluster.clients.values())
-      end.server.handle(probeMethods.witness, openToAgents, () => new Promise(() => undefined))
+      end.server.handle(probeMethods.witness.name, openToAgents, () => new Promise(() => undefined))
     cluster.powerOff('c1')
     endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
   },
@@ -132,10 +132,10 @@ void t.test(
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
     const { end } = cluster.client('c2')
-    const probe = (host: string, nonce: string) => end.client.call(`${host}:8301`, probeMethods.probe, { nonce })
+    const probe = (host: string, nonce: string) => end.client.call(`${host}:8301`, probeMethods.probe.name, { nonce })
     const [old] = await Promise.all([probe('10.0.1.1', 'earlier'), cluster.clock.advance(10)])
     let lies = 0
-    end.server.handle(probeMethods.witness, openToAgents, async body => {
+    end.server.handle(probeMethods.witness.name, openToAgents, async body => {
       const { proof } = fieldsOf(lies++ % 2 === 0 ? old : await probe('10.0.1.2', String(fieldsOf(body).nonce)))
       return { proofs: [proof] }
     })
@@ -152,7 +152,7 @@ void t.test(
     const { client } = cluster.open('c7')
     const request = async (key: string, ids: readonly string[]) => {
       const body = { ids, nonce: 'n', proof: proofOfServer(key, 'n', ids) }
-      const response = client.call('10.0.1.1:8301', probeMethods.witness, body).catch(errorCode)
+      const response = client.call('10.0.1.1:8301', probeMethods.witness.name, body).catch(errorCode)
       await cluster.clock.advance(100)
       return response
     }
@@ -297,7 +297,7 @@ void t.test('while silent agents return one by one, only an agent whose port is 
   cluster.kill('c2')
   for (const name of waiting) {
     void cluster.client(name).membership.close()
-    cluster.client(name).end.server.handle(probeMethods.probe, openToAgents, () => new Promise(() => undefined))
+    cluster.client(name).end.server.handle(probeMethods.probe.name, openToAgents, () => new Promise(() => undefined))
   }
   const ended = {}
   while (waiting.size > 0) {
