@@ -17,6 +17,7 @@ import type {
 import type { EntryOrigin, SourceStatus } from './sources/source.js'
 import type { WithFirstSeen } from './sources/files/first-seen.js'
 import type { Cause } from '../model/changes.js'
+import type { Problem } from '../lib/problem.js'
 
 /** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
 export interface LocalService {
@@ -148,13 +149,13 @@ export interface SyncDenial {
   readonly reason: string
   /** A shell command. */
   readonly fix: string
+  /** The settings whose tokens must be replaced. */
+  readonly tokenKeys: readonly string[]
 }
 
 /** An alias check that cannot read its target. */
-export interface AliasFailure {
+export interface AliasFailure extends Pick<Problem, 'cause' | 'remedy' | 'tokenKeys'> {
   readonly checkId: string
-  readonly cause: string
-  readonly remedy: string
 }
 
 /** A service or check of a config file that a client has deregistered, or replaced with a different one. */
@@ -185,10 +186,6 @@ export interface ServiceRegistration {
   readonly replaceExistingChecks: boolean
 }
 
-/**
- * The agent's interface for HTTP, DNS and the daemon. Writes resolve once the change has been synced to the catalog, or
- * the sync has failed and was logged. Under `reject_api_overrides`, a write that would override a file is rejected.
- */
 /** A check that keeps an instance in maintenance mode. */
 export interface UnreadyCheck {
   readonly check: LocalCheck
@@ -204,6 +201,10 @@ export interface RecoveryWaits {
   untilServed(serviceId: string | undefined, ms: number, signal: AbortSignalLike): Promise<boolean>
 }
 
+/**
+ * The agent's interface for HTTP, DNS and the daemon. Writes resolve once the change has been synced to the catalog, or
+ * the sync has failed and was logged. Under `reject_api_overrides`, a write that would override a file is rejected.
+ */
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
   readonly nodeId: string

@@ -118,6 +118,8 @@ export interface Problem {
   readonly at?: { readonly file: string; readonly line: number } | undefined
   /** For a problem that affects the files, the kind of its cause. Unlike the cause, it is reported to the servers. */
   readonly kind?: string
+  /** The settings whose tokens this problem blames, such as `acl.tokens.agent`. */
+  readonly tokenKeys?: readonly string[] | undefined
   /** Required if its source hides the problem or its subject from some callers, so that the servers can do the same. */
   readonly visibility?: () => ProblemVisibility
 }

@@ -41,7 +41,10 @@ export const unresolvedContainerToken: Failure = {
   remedy: 'fix the other problems of this agent first; the check needs a connection to a server',
 }
 
+const containerKeys = ['sources.docker.token']
+
 export const invalidContainerToken: Failure = {
+  tokenKeys: containerKeys,
   cause: 'permission denied: the token for containers is mistyped, was deleted or has expired',
   remedy: 'set sources.docker.token to a valid token',
 }
@@ -53,10 +56,12 @@ export function deniedLabel({ missing, disclosed, accessor }: AccessDenied, { to
   const lacks = `permission denied: the token for containers lacks ${permission}`
   if (name === undefined || isPrefix || (resource !== 'node' && resource !== 'service') || access === 'list')
     return {
+      tokenKeys: containerKeys,
       cause: `${lacks} on the target of the alias, or the target does not exist`,
       remedy: `correct the label; if containers may read the target, set sources.docker.token to a token that has ${permission} on its name`,
     }
   return {
+    tokenKeys: token === '' ? containerKeys : [],
     cause: `${lacks} on ${JSON.stringify(name)}`,
     remedy:
       token === ''

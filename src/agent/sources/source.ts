@@ -59,8 +59,11 @@ export interface SourceStatus {
   /** Its key in `sources`. */
   readonly name: string
   readonly endpoint: string
-  /** Why the program is unreachable, and since when in Unix milliseconds. Undefined while it is reachable. */
-  readonly failure: { readonly reason: string; readonly since: number } | undefined
+  /**
+   * Why the program is unreachable, and since when in Unix milliseconds. Undefined while it is reachable. With
+   * `isDenied`, the agent's user may not connect.
+   */
+  readonly failure: { readonly reason: string; readonly isDenied: boolean; readonly since: number } | undefined
   readonly services: number
   /** `at.file` is the origin, such as `docker:web-1`. */
   readonly diagnostics: readonly Diagnostic[]

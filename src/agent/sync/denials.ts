@@ -32,14 +32,15 @@ export function describeDenial(denial: DeniedSyncEntry, context: DenialContext):
   // `agent-tokens` replaces the tokens of the node and of services in files, but not the default token.
   const usesAgentTokens =
     kind === 'node' || (!tokens.hasOwn(kind, id) && service?.origin.source.defaultToken !== 'default')
-  const entry = { kind, id, service: name, origin, permission }
+  const tokenKeys = denial.tokenKey === undefined ? [] : [denial.tokenKey]
+  const entry = { kind, id, service: name, origin, permission, tokenKeys }
   if (usesAgentTokens && name !== '' && denial.joinLimit !== undefined)
     return { ...entry, ...beyondJoinLimit(denial.joinLimit, denial.accessor ?? '', name) }
-  const fix =
-    usesAgentTokens || (name !== '' && permission.startsWith('node:'))
-      ? renewTokens
-      : ownTokenFix({ ...denial, permission }, grantFor(name, context), origin)
-  return { ...entry, reason, fix }
+  if (usesAgentTokens || (name !== '' && permission.startsWith('node:'))) return { ...entry, reason, fix: renewTokens }
+  // Without an accessor, the fix is a new token, which goes into the setting of the entry's source.
+  const sourceKey = (denial.accessor ?? '') === '' ? origin?.source.tokenKey : undefined
+  if (sourceKey !== undefined) tokenKeys.push(sourceKey)
+  return { ...entry, reason, fix: ownTokenFix({ ...denial, permission }, grantFor(name, context), origin) }
 }
 
 /** The fix adds only the denied service, since the operator has limited the machine on purpose. */

@@ -56,8 +56,10 @@ export class EntryTokens {
 
   /** Returns a denial for each change in a batch whose token was deleted or has expired. */
   unknownTokenDenials({ token, changes: { node, put, remove } }: TokenBatch): readonly DeniedSyncEntry[] {
-    const reason = `${this.#nameOf(token)} was deleted or has expired`
-    const all = (kind: DeniedSyncEntry['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
+    const [name, tokenKey] = this.#sourceOf(token)
+    const reason = `${name} was deleted or has expired`
+    const all = (kind: DeniedSyncEntry['kind'], ids: readonly string[]) =>
+      ids.map(id => ({ kind, id, reason, tokenKey }))
     return [
       ...all('node', token === this.agent ? [node.node] : []),
       ...all('service', [...put.services.map(({ id }) => id), ...remove.services]),
@@ -73,12 +75,13 @@ export class EntryTokens {
   }
 
   /** Describes a token by its source, since only servers know its accessor ID and its secret must not be logged. */
-  #nameOf(token: string): string {
+  #sourceOf(token: string): readonly [name: string, key?: string] {
     const { agent, configFileServiceRegistration, default: other } = this.#tokens
-    if (token === agent) return "the agent's own token (acl.tokens.agent, or else default)"
+    const filesKey = 'acl.tokens.config_file_service_registration'
+    if (token === agent) return ["the agent's own token (acl.tokens.agent, or else default)", 'acl.tokens.agent']
     if (token === configFileServiceRegistration)
-      return 'the token of services in files (acl.tokens.config_file_service_registration, or else default)'
-    return token === other ? 'the default token (acl.tokens.default)' : 'the token that it was registered with'
+      return [`the token of services in files (${filesKey}, or else default)`, filesKey]
+    return [token === other ? 'the default token (acl.tokens.default)' : 'the token that it was registered with']
   }
 
   /** Records the token of a locally removed entry; '' means none. */

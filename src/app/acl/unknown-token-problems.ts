@@ -55,14 +55,17 @@ const permissionsFor = (owner: TokenOwner) => ('requires' in owner ? [owner.requ
 /** @param listed the code of each other problem, and its code with its subject */
 function isReported(owner: TokenOwner, listed: ReadonlySet<string>, others: readonly Problem[]): boolean {
   const isNamedBy = (code: Problem['code'], key: string): boolean =>
-    others.some(other => other.code === code && `${other.cause} ${other.remedy}`.includes(key))
+    others.some(other => other.code === code && other.tokenKeys?.includes(key) === true)
   switch (owner.kind) {
     case 'agent':
       // No other problem covers all uses of the default token.
       if (owner.token === 'default') return false
       if (owner.token === 'replication') return listed.has('acl-replication-failing')
       if (generatedTokens.includes(owner.token) && isNamedBy('not-enrolled', 'acl.tokens.agent')) return true
-      return isNamedBy('sync-denied', owner.key) || isNamedBy('no-servers', owner.key)
+      return (
+        isNamedBy('sync-denied', owner.key)
+        || others.some(one => one.code === 'no-servers' && one.remedy.includes(owner.key))
+      )
     case 'source':
       return isNamedBy('sync-denied', owner.key) || isNamedBy('alias-unreadable', owner.key)
     case 'service':

@@ -12,7 +12,7 @@ export const templateProblems =
       const { destination: subject, origin, state, lastError, waitingFor, servesCritical } = status
       if (state === 'failed') {
         const cause = lastError === undefined ? 'it failed' : reveal(lastError.message)
-        const remedy = cause.includes('ACL not found')
+        const remedy = status.isTokenUnknown
           ? `the token of the template at ${origin} was deleted or has expired; replace it`
           : `correct the template at ${origin}, or what it depends on; "muster template status" has the details`
         return [

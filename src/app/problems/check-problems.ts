@@ -28,7 +28,7 @@ export const lateCheckProblems =
 /** Of each kind of problem. */
 const maxListedChecks = 50
 
-interface CheckProblem extends Pick<Problem, 'cause' | 'remedy' | 'since'> {
+interface CheckProblem extends Pick<Problem, 'cause' | 'remedy' | 'since' | 'tokenKeys'> {
   readonly check: LocalCheck
 }
 
@@ -79,9 +79,9 @@ export const advisoryProblems = (agent: Pick<Agent, 'failingAdvisoryChecks' | 's
 
 export const aliasProblems = (agent: Pick<Agent, 'checks' | 'aliasFailures' | 'settings'>): ProblemSource =>
   problemsOfChecks('alias-unreadable', agent.settings.nodeName, () =>
-    agent.aliasFailures().flatMap(({ checkId, cause, remedy }) => {
+    agent.aliasFailures().flatMap(({ checkId, ...failure }) => {
       const check = agent.checks().get(checkId)
-      return check === undefined ? [] : { check, cause, remedy }
+      return check === undefined ? [] : { check, ...failure }
     }),
   )
 

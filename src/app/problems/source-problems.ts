@@ -24,7 +24,7 @@ export const sourceProblems =
         code: 'source-unreachable',
         subject: endpoint,
         cause: `the engine at ${endpoint} is unreachable since ${new Date(failure.since).toISOString()}, leaving ${count(services, 'service')} as last seen: ${failure.reason}`,
-        remedy: failure.reason.includes('permission denied')
+        remedy: failure.isDenied
           ? "add the agent's user to the group of the socket, and restart the agent"
           : 'start the engine, or correct sources.docker.host',
         since: failure.since,

@@ -14,13 +14,14 @@ export const deniedSyncProblems =
   caller => {
     const denials = withoutRedundantChecks(visibleDenials(agent, caller), denial => denial)
     return denials.map((denial): Problem => {
-      const { kind, id, origin, permission, reason, fix } = denial
+      const { kind, id, origin, permission, reason, fix, tokenKeys } = denial
       const subject = `${kind} ${JSON.stringify(id)}`
       const declared = origin === undefined ? '' : ` (${originText(origin)})`
       const cause = `${subject}${declared} is not synced to the catalog, which requires ${permission}: ${reason}`
       const visibility = () => ({ requires: denialPermissions(denial, agent.settings.nodeName) })
       // The servers register a member's node themselves, so only its metadata is missing.
-      return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix, visibility }
+      const code = kind === 'node' ? 'sync-node-denied' : 'sync-denied'
+      return { code, subject, cause, remedy: fix, tokenKeys, visibility }
     })
   }
 

@@ -18,6 +18,8 @@ export interface DeniedSyncEntry {
   readonly permission?: string
   /** The services to which its join token has limited the machine, if that is why. */
   readonly joinLimit?: readonly string[]
+  /** The setting that has the token, if the servers do not know that token. Only the agent sets it. */
+  readonly tokenKey?: string | undefined
   /** The error itself. It stays on the server. */
   readonly denied?: AccessDenied
 }

@@ -35,6 +35,7 @@ import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
 import { waitForStatus } from '../status/wait.js'
+import { isAclRejection } from '../../model/acl/rejection-texts.js'
 
 /** Each list of the status holds 1,000 entries, and one host can have 16 in each. */
 const hostsPerRequest = 50
@@ -95,8 +96,7 @@ export class ApiCluster implements Cluster {
     const read = async (signal: AbortSignal): Promise<Manifest | NoManifest> => {
       const response = await client.request('GET', `/v1/status/manifest/${pathSegment(host)}`, {}, undefined, signal)
       if (response.status === 200) return JSON.parse(response.body) as Manifest
-      if (response.status === 403 && /^(?:Permission denied|ACL not found)/.test(response.body))
-        return { cause: 'denied', reason: 'the token may not read the manifest' }
+      if (isAclRejection(response)) return { cause: 'denied', reason: 'the token may not read the manifest' }
       // For a rolling upgrade from the previous release, whose servers reject an unknown forwarded request with 403.
       if ([403, 404, 501].includes(response.status))
         return { cause: 'old-release', reason: 'the agent or its server is of a release that has no manifest' }

@@ -3,7 +3,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { supports } from '../../lib/platform/index.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './settings-reader.js'
+import type { SettingsReader, SettingProblem } from './settings-reader.js'
 import { isSingleServer } from '../mode.js'
 
 /** The size of `sun_path` on Linux, without its terminator. */
@@ -31,10 +31,8 @@ export function checkListeners(reader: SettingsReader, settings: Settings): void
         reader.report(key, { code: 'bad-address', ...problem })
     }
     earlier.push(listener)
-    const message = clashOf(listener, earlier)
-    if (message === undefined) continue
-    const hint = message.includes('unix://') ? 'use another socket' : `give "${listener.portKey}" another port`
-    reader.report(listener.portKey, { code: 'port-clash', message, hint })
+    const clash = clashOf(listener, earlier)
+    if (clash !== undefined) reader.report(listener.portKey, clash)
   }
   if (earlier.some(({ bound }) => bound.some(isSocket))) checkSocketOwner(reader)
 }
@@ -109,8 +107,8 @@ function addressProblem(
 }
 
 /** @param listeners those up to and including `listener`, whose own addresses can overlap too */
-function clashOf(listener: Listener, listeners: readonly Listener[]): string | undefined {
-  const { name, port, bound, advertised } = listener
+function clashOf(listener: Listener, listeners: readonly Listener[]): SettingProblem | undefined {
+  const { name, port, portKey, bound, advertised } = listener
   for (const address of [...advertised, ...bound]) {
     const other = listeners.find(one => {
       const taken =
@@ -118,8 +116,12 @@ function clashOf(listener: Listener, listeners: readonly Listener[]): string | u
       if (isSocket(address)) return taken.includes(address)
       return port > 0 && one.port === port && taken.some(at => includes(at, address) || includes(address, at))
     })
-    if (other !== undefined)
-      return `${name} address ${isSocket(address) ? address : hostPort(address, port)} already configured for ${other.name}`
+    if (other === undefined) continue
+    return {
+      code: 'port-clash',
+      message: `${name} address ${isSocket(address) ? address : hostPort(address, port)} already configured for ${other.name}`,
+      hint: isSocket(address) ? 'use another socket' : `give "${portKey}" another port`,
+    }
   }
   return undefined
 }

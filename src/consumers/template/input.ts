@@ -9,6 +9,7 @@ export interface QueryFailure {
   readonly isTransient: boolean
   /** Whether the cause is outside this machine's files: in another datacenter, or a token that is no longer valid. */
   readonly isRemote?: boolean
+  readonly isTokenUnknown?: boolean
 }
 
 export interface TemplateQueryResult {

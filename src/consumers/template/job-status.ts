@@ -52,6 +52,7 @@ export class JobStatus {
       state: hasFailed ? 'failed' : this.#waitingFor.length > 0 ? 'waiting' : this.hasRendered ? 'ok' : 'loading',
       isTransient: this.#failure?.isTransient === true,
       isInvalid: this.#failure?.isInTemplate === true,
+      isTokenUnknown: this.#failure?.isTokenUnknown === true,
       isFailureRemote: this.#remoteRuns.failingSince !== undefined && !hasCommandFailed,
       remoteRuns: this.#remoteRuns,
       lastRender: this.#lastRender,

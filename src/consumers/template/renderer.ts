@@ -35,6 +35,7 @@ export interface RenderFailure {
   readonly isInTemplate?: true
   /** Whether only queries of other datacenters fail. */
   readonly isRemote?: boolean
+  readonly isTokenUnknown?: boolean
 }
 
 export interface Rendering {
@@ -260,6 +261,7 @@ class Pass implements RenderContext {
     const failure = failed && {
       message: describe(failed.query, name => `cannot read ${name}: ${failed.failure.reason}`, failed.failure.detail),
       isTransient: failed.failure.isTransient,
+      isTokenUnknown: failed.failure.isTokenUnknown === true,
       isRemote: [...this.used.values()].every(one => one.failure === undefined || one.failure.isRemote === true),
     }
     const output = isComplete && typeof result === 'string' ? Buffer.from(result, 'latin1') : undefined

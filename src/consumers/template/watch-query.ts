@@ -2,11 +2,12 @@ import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { retryDelay, type RetryDelays } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { errorMessage, MusterError } from '../../lib/errors.js'
+import { errorMessage, MusterError, errorCode } from '../../lib/errors.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery } from '../watch/index.js'
 import type { Input, QueryFailure, TemplateQueryResult } from './input.js'
 import type { TemplateQuery } from './queries/query.js'
+import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
 
 export interface TemplateApiResponse {
   readonly status: number
@@ -102,8 +103,6 @@ export async function watchQuery(
   for await (const _ of live.results(stop)) if (!stop.aborted) input.update(latestResult(), rejection)
 }
 
-const unknownToken = 'ACL not found'
-
 /**
  * ACLs remove entries from a result silently. If that leaves nothing, the token is probably the wrong one, and the
  * result must not empty a file.
@@ -111,11 +110,12 @@ const unknownToken = 'ACL not found'
 function validated(response: TemplateApiResponse, secrets: SecretMask): TemplateApiResponse {
   const { status, body, hint = '', isFiltered = false } = response
   if (status !== 200 && status !== 404) {
-    const reason =
-      status !== 403 ? `status ${status}` : body.includes(unknownToken) ? unknownToken : 'permission denied'
-    throw new MusterError('TEMPLATE_QUERY', reason, {
+    const hintText = [secrets.mask(body, 0, 500).trim(), hint].filter(Boolean).join('; ')
+    if (status === 403 && saysUnknownToken(body))
+      throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status, hint: hintText })
+    throw new MusterError('TEMPLATE_QUERY', status === 403 ? 'permission denied' : `status ${status}`, {
       status,
-      hint: [secrets.mask(body, 0, 500).trim(), hint].filter(Boolean).join('; '),
+      hint: hintText,
     })
   }
   if ((isFiltered || hint !== '') && emptyResult.test(body))
@@ -127,10 +127,12 @@ function failureOf(error: unknown, path: string, hasAttempts: boolean): QueryFai
   // A parser's message quotes the response.
   if (error instanceof SyntaxError) return { reason: 'the response is not JSON', detail: '', isTransient: hasAttempts }
   const { status = 500, hint = '' } = error instanceof MusterError ? error : {}
+  const isTokenUnknown = errorCode(error) === 'ACL_NOT_FOUND'
   return {
     reason: errorMessage(error),
     detail: hint,
     isTransient: hasAttempts && (status >= 500 || status === 429),
-    isRemote: (status >= 500 && /[?&]dc=/.test(path)) || errorMessage(error) === unknownToken,
+    isRemote: (status >= 500 && /[?&]dc=/.test(path)) || isTokenUnknown,
+    isTokenUnknown,
   }
 }

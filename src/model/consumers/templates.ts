@@ -30,6 +30,8 @@ export interface TemplateStatus {
   readonly isTransient: boolean
   /** Whether the failure is an error in the template itself. */
   readonly isInvalid: boolean
+  /** Whether a query fails because its token was deleted or has expired. */
+  readonly isTokenUnknown: boolean
   /** Whether only queries of other datacenters fail, and the destination has all else that it should have. */
   readonly isFailureRemote: boolean
   /** The renders. One counts as failed only in that way. */

@@ -52,8 +52,8 @@ export interface CompiledTemplate {
 
 /**
  * Parses and validates a template.
- * @throws MusterError QUERY_TEMPLATE with Consul's message for an unknown type, an invalid regular expression or an
- * invalid `${...}`
+ * @throws MusterError with Consul's message: QUERY_REGEXP for an invalid regular expression, and QUERY_TEMPLATE for an
+ * unknown type or an invalid `${...}`
  */
 export function compileTemplate({ name: prefix, template, service }: TemplateFields): CompiledTemplate {
   if (template.type !== 'name_prefix_match')
@@ -113,15 +113,15 @@ function interpolation(text: string, path: string): Interpolation {
 
 function expression(text: string): Regex {
   if (text.length > maxRegexpLength)
-    throw templateError(`Bad Regexp: it is ${text.length} characters long, ${maxRegexpLength} are allowed`)
+    throw regexpError(`Bad Regexp: it is ${text.length} characters long, ${maxRegexpLength} are allowed`)
   let regexp: Regex
   try {
     regexp = compileRegex(text)
   } catch (error) {
-    throw templateError(`Bad Regexp: ${errorMessage(error)}`)
+    throw regexpError(`Bad Regexp: ${errorMessage(error)}`)
   }
   if (regexp.cost(maxIdBytes) > maxWork)
-    throw templateError(
+    throw regexpError(
       'Bad Regexp: error parsing regexp: expression is too large',
       'the regular expression is too expensive; use fewer repetitions',
     )
@@ -130,3 +130,6 @@ function expression(text: string): Regex {
 
 const templateError = (message: string, hint?: string): MusterError =>
   new MusterError('QUERY_TEMPLATE', message, hint === undefined ? {} : { hint })
+
+const regexpError = (message: string, hint?: string): MusterError =>
+  new MusterError('QUERY_REGEXP', message, hint === undefined ? {} : { hint })

@@ -81,7 +81,7 @@ export class Enroller {
   readonly #log: Logger
   readonly #closing = closingController()
   readonly #attempts = new PQueue({ concurrency: 1 })
-  #failure: (JoinFailure & { readonly since: number }) | undefined
+  #failure: (JoinFailure & { readonly code: string | undefined; readonly since: number }) | undefined
   #hasEnrolled = false
 
   constructor(deps: EnrollerDeps) {
@@ -98,7 +98,8 @@ export class Enroller {
     if (this.#failure === undefined) return []
     if (this.failure === undefined) return [renameProblem(this.#deps.settings, this.#failure)]
     const { reason: cause, hint = joinAgainHint(this.#deps.settings), since } = this.#failure
-    return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
+    const tokenKeys = this.#failure.code === 'ENROLL_TOKENS_UNKNOWN' ? ['acl.tokens.agent'] : []
+    return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since, tokenKeys }]
   }
 
   async close(): Promise<void> {
@@ -151,7 +152,7 @@ export class Enroller {
         if (this.#closing.signal.aborted) return
         const reason = errorMessage(error)
         const hint = error instanceof MusterError ? error.hint : undefined
-        this.#failure = { reason, hint, since: this.#failure?.since ?? clock.now() }
+        this.#failure = { code: errorCode(error), reason, hint, since: this.#failure?.since ?? clock.now() }
         const level = newName(settings) === undefined ? 'error' : 'warn'
         const fields = { node: newName(settings) ?? settings.nodeName, error: reason, remedy: hint ?? '' }
         failures.log(level, 'failed to enroll; retrying', reason, fields)
@@ -177,7 +178,7 @@ export class Enroller {
             ? `this machine is a clone of ${enrollment.node}, and needs an enrollment of its own`
             : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
       const hint = state === 'done' ? unknownTokensHint(settings) : joinAgainHint(settings)
-      throw new MusterError('ENROLL_NEEDED', reason, { hint })
+      throw new MusterError(state === 'done' ? 'ENROLL_TOKENS_UNKNOWN' : 'ENROLL_NEEDED', reason, { hint })
     }
     const token = readTokenFile(settings)
     // The agent reuses its secrets, so that they still work after the restore of a snapshot with its earlier tokens.

@@ -194,6 +194,7 @@ for (const remote of [false, true]) {
     t.equal(await report('passing'), 'critical', 'the check does not pass while the catalog has the old port')
     t.equal(catalog.services.get('n1', 'web')?.port, 80, 'the token of the agent cannot change the service')
     t.strictSame(sync.denials('dc1')[0], {
+      tokenKeys: [],
       kind: 'service',
       id: 'web',
       service: 'web',

@@ -88,8 +88,10 @@ void t.test('an invalid prepared query template is rejected with the reason', t 
       /^501 \$\{\.\.\.} are too many, 500 are allowed/,
     ],
   ]
-  for (const [given, message] of cases)
-    t.throws(() => compileTemplate(queryData(given)), { code: 'QUERY_TEMPLATE', message }, String(message))
+  for (const [given, message] of cases) {
+    const code = String(message).includes('Bad Regexp') ? 'QUERY_REGEXP' : 'QUERY_TEMPLATE'
+    t.throws(() => compileTemplate(queryData(given)), { code, message }, String(message))
+  }
   t.end()
 })
 

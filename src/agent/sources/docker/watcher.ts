@@ -5,7 +5,7 @@ import { deferred } from '../../../lib/async/deferred.js'
 import { pause } from '../../../lib/async/pause.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { dockerEndpoint } from '../../../lib/docker/endpoint.js'
-import { errorMessage } from '../../../lib/errors.js'
+import { errorMessage, errorCode } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import type { SourceStatus } from '../source.js'
 import type { Container } from './container.js'
@@ -95,11 +95,13 @@ export class ContainerWatcher {
     const { clock, log, host } = this.#deps
     for (let failures = 1; ; failures++) {
       const startedAt = clock.monotonic()
-      const reason = await this.#watch().catch(errorMessage)
+      const error = await this.#watch().catch((thrown: unknown) => thrown)
+      const reason = errorMessage(error)
       if (this.#closing.signal.aborted) return
       if (this.failure?.reason !== reason)
         log.warn('the container engine is unreachable; its services stay', { host, error: reason })
-      this.failure = { reason, since: this.failure?.since ?? clock.now() }
+      const isDenied = error instanceof Error && errorCode(error.cause) === 'EACCES'
+      this.failure = { reason, isDenied, since: this.failure?.since ?? clock.now() }
       this.#loaded.resolve()
       if (clock.monotonic() - startedAt > reconnectDelays.max) failures = 1
       await pause(clock, retryDelay(reconnectDelays, failures), this.#closing.signal)

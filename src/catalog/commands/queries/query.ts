@@ -71,7 +71,7 @@ function assertTemplate(data: QueryData): void {
 
 const invalid = (message: string): MusterError => invalidQuery(`Invalid prepared query: ${message}`)
 
-/** Creates a prepared query and returns its ID. Rejects with QUERY_INVALID or QUERY_TEMPLATE and Consul's message. */
+/** Creates a prepared query and returns its ID. Rejects with a QUERY_ code and Consul's message. */
 export const createQuery =
   (data: QueryData): CatalogCommand<string> =>
   state =>

@@ -17,6 +17,7 @@ import type { Io } from '../../output/io.js'
 import { readInitTokens, writeInitFile } from './init-file.js'
 import { joinInstructions } from './join-instructions.js'
 import { createOwnTokens } from './own-tokens.js'
+import { isAclRejection } from '../../../model/acl/rejection-texts.js'
 
 const pollMs = 25
 const restartTimeoutMs = 60_000
@@ -80,7 +81,7 @@ function planIn(response: AgentResponse): InitPlan {
     throw new MusterError('INIT_REJECTED', 'the running agent does not support "muster init"', {
       hint: 'it is an earlier release or Consul; restart it with this version of muster',
     })
-  if (status === 403 && /^(?:Permission denied|ACL not found)/.test(body))
+  if (isAclRejection({ status, body }))
     throw new MusterError('INIT_REJECTED', `this agent already has ACLs, and denied the request: ${body.trim()}`, {
       hint: 'to repeat "muster init", run it as root on the machine of the agent',
     })

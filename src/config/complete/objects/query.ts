@@ -73,7 +73,7 @@ function validateTemplate(query: QueryData, problems: ProblemCollector): void {
     compileTemplate(query).fill(query.name)
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    const path = error.message.startsWith('Bad Regexp') ? ['template', 'regexp'] : ['service']
+    const path = error.code === 'QUERY_REGEXP' ? ['template', 'regexp'] : ['service']
     problems.error(path, 'bad-value', error.message, error.hint)
   }
 }
