@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { memoize } from '../lib/data/memoize.js'
-import { errorCode } from '../lib/errors.js'
+import { errorCode, unlessThrows } from '../lib/errors.js'
 import { isConfigFile } from './read/listing.js'
 
 /** Examines paths on demand. Each path is examined once, so the results never change. */
@@ -15,7 +15,7 @@ export interface PathLookup {
 
 export const pathLookup = (): PathLookup => ({
   kindOf: memoize(kindOf),
-  realPath: memoize(realPath),
+  realPath: memoize(file => unlessThrows(() => fs.realpathSync(file))),
   configFilesIn: memoize(configFilesIn),
 })
 
@@ -27,18 +27,5 @@ function kindOf(file: string): ReturnType<PathLookup['kindOf']> {
   }
 }
 
-function realPath(file: string): string | undefined {
-  try {
-    return fs.realpathSync(file)
-  } catch {
-    return undefined
-  }
-}
-
-function configFilesIn(directory: string): readonly string[] | undefined {
-  try {
-    return fs.readdirSync(directory).flatMap(name => (isConfigFile(name) ? path.join(directory, name) : []))
-  } catch {
-    return undefined
-  }
-}
+const configFilesIn = (directory: string): readonly string[] | undefined =>
+  unlessThrows(() => fs.readdirSync(directory))?.flatMap(name => (isConfigFile(name) ? path.join(directory, name) : []))

@@ -4,6 +4,7 @@ import { sectionOfType } from '../model/catalog/declared.js'
 import { unresolvedHostName } from '../model/catalog/host-names.js'
 import { objectsOf, type DeclaredKind, type DeclaredLoad, type Failure } from './kind.js'
 import { readSecretFile } from './kinds/secret-file.js'
+import { unlessThrows } from '../lib/errors.js'
 
 /** What a server knows about the things that declarations refer to. */
 export interface References {
@@ -42,11 +43,9 @@ export function brokenReferences(
 /** The secrets of the declared tokens, in lowercase. */
 export function secretsOf({ declared }: DeclaredLoad): ReadonlySet<string> {
   const secrets = [...declared.access.values()].flatMap(({ definition }) => {
-    try {
-      return definition.kind === 'token' ? readSecretFile(definition.secretFile).toLowerCase() : []
-    } catch {
-      return []
-    }
+    return (
+      unlessThrows(() => (definition.kind === 'token' ? readSecretFile(definition.secretFile).toLowerCase() : [])) ?? []
+    )
   })
   return new Set(secrets)
 }

@@ -37,3 +37,12 @@ export function errorCode(thrown: unknown): string | undefined {
   if (code === '') return codesOfRemoval.find(([text]) => thrown.message.includes(`Unknown error: ${text}`))?.[1]
   return typeof code === 'string' ? code : undefined
 }
+
+/** Returns undefined if `work` throws, for a caller to which the reason does not matter. */
+export function unlessThrows<Result>(work: () => Result): Result | undefined {
+  try {
+    return work()
+  } catch {
+    return undefined
+  }
+}

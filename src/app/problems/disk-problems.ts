@@ -4,6 +4,7 @@ import { diskMargin, nearlyFullBytes, type DiskUsage } from '../../lib/fs/disk-m
 import type { Problem } from '../../lib/problem.js'
 import { storeFolder } from '../startup/data-dir.js'
 import type { ProblemSource } from './problem-list.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** etcd exits when it cannot preallocate the next segment of its log. */
 const etcdSegmentBytes = 64_000_000
@@ -16,12 +17,11 @@ export const diskProblems =
     if (dataDir === '') return []
     const found = ['etcd', storeFolder, ''].flatMap(folder => {
       const directory = path.resolve(dataDir, folder)
-      try {
-        return diskProblem(directory, usageOf(directory), folder === 'etcd' ? etcdSegmentBytes : 0) ?? []
-      } catch {
-        // An agent has only the folders of its role.
-        return []
-      }
+      // An agent has only the folders of its role.
+      return (
+        unlessThrows(() => diskProblem(directory, usageOf(directory), folder === 'etcd' ? etcdSegmentBytes : 0) ?? [])
+        ?? []
+      )
     })
     // The folders usually share a disk.
     return [...found.filter(({ code }) => code === 'disk-full'), ...found].slice(0, 1)

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { openPersistence, type Persistence } from '../../agent/index.js'
 import { replacedStatesFolder } from '../../backup/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage, unlessThrows } from '../../lib/errors.js'
 import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { markerNeedsWriting, formatMarker } from '../../store/data-format.js'
@@ -167,9 +167,5 @@ function hintFor(dataDir: string, error: unknown): string {
 
 /** Returns the user name, or the UID if it has no name, as is common in containers. */
 function user(): string {
-  try {
-    return os.userInfo().username
-  } catch {
-    return String(process.getuid?.() ?? '')
-  }
+  return unlessThrows(() => os.userInfo().username) ?? String(process.getuid?.() ?? '')
 }

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorMessage, unlessThrows } from '../../lib/errors.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { AgentToken, Settings } from '../../config/index.js'
@@ -69,11 +69,7 @@ export class PersistedTokens {
 
 /** Undefined also for an unreadable file, which matters only if the agent goes on to use it. */
 export function persistedAgentToken(dataDir: string): string | undefined {
-  try {
-    return readTokens(path.join(dataDir, fileName)).get('agent')
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => readTokens(path.join(dataDir, fileName)).get('agent'))
 }
 
 export const hasPersistedAgentToken = (dataDir: string): boolean => persistedAgentToken(dataDir) !== undefined

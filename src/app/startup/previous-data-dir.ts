@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { ConfigLoad, LoadedFile } from '../../config/index.js'
-import { errorMessage } from '../../lib/errors.js'
+import { errorMessage, unlessThrows } from '../../lib/errors.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
@@ -65,11 +65,7 @@ export function recordDataDir(paths: readonly string[], { settings, settingOrigi
 }
 
 function readPointer(paths: readonly string[]): string | undefined {
-  try {
-    return fs.readFileSync(pointerFile(paths), 'utf8')
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => fs.readFileSync(pointerFile(paths), 'utf8'))
 }
 
 /** systemd sets STATE_DIRECTORY for the packaged service. */

@@ -5,6 +5,7 @@ import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { hasEtcdData } from '../../store/etcd/supervisor/index.js'
 import { emptyStartFile } from '../../store/index.js'
 import { storeFolder } from './data-dir.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /**
  * Where a server's catalog is.
@@ -51,11 +52,7 @@ function locateCatalog(dataDir: string, wasClient: boolean): StoredData {
 
 /** A file that cannot be examined, such as in a directory of another user, is not lost. */
 function mayExist(file: string): boolean {
-  try {
-    return fs.statSync(file, { throwIfNoEntry: false }) !== undefined
-  } catch {
-    return true
-  }
+  return unlessThrows(() => fs.statSync(file, { throwIfNoEntry: false }) !== undefined) ?? true
 }
 
 /** Returns undefined if the record is missing or unreadable. A server that needs it reports that later. */

@@ -7,6 +7,7 @@ import { revisionFileName } from '../read/revision-file.js'
 import type { Disk } from './disk.js'
 import { entrySignature } from './read-file.js'
 import { isFailingDirectory, listRoot, locate, type Root } from './roots.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** Whether a file was written, added or removed since it was scanned. */
 export function fileDiffers(disk: Disk, file: string): boolean {
@@ -32,7 +33,8 @@ export function fileDiffers(disk: Disk, file: string): boolean {
 export function listDifferences(disk: Disk): readonly string[] {
   return disk.roots.flatMap(root => {
     const { listing } = root
-    const names = listing.folder && listing.error === undefined ? namesIn(root.path) : undefined
+    const names =
+      listing.folder && listing.error === undefined ? unlessThrows(() => fs.readdirSync(root.path)) : undefined
     if (names === undefined) {
       if (errorDiffers(disk, root)) return root.path
       return listing.folder && revisionDiffers(disk, root) ? path.join(root.path, revisionFileName) : []
@@ -56,11 +58,3 @@ const errorDiffers = ({ process }: Disk, root: Root): boolean =>
 
 const isConfigName = ({ process }: Disk, name: string): boolean =>
   isNotTemporaryFile(name) && formatOf(name, process.format) !== undefined
-
-function namesIn(directory: string): readonly string[] | undefined {
-  try {
-    return fs.readdirSync(directory)
-  } catch {
-    return undefined
-  }
-}

@@ -6,18 +6,15 @@ import { isInside } from '../../lib/fs/paths.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { Origin } from '../types.js'
 import type { PlanTarget, Side } from './targets.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** Digests are only compared. A printed one would let the reader test guesses of a secret. */
 export const digest = (data: Buffer | string): string => createHash('sha256').update(data).digest('hex')
 
 /** Returns '' for a file that cannot be read. */
 export function fileDigest(file: string): string {
-  try {
-    const bytes = readSmallFileBytes(file)
-    return bytes === undefined ? '' : digest(bytes)
-  } catch {
-    return ''
-  }
+  const bytes = unlessThrows(() => readSmallFileBytes(file))
+  return bytes === undefined ? '' : digest(bytes)
 }
 
 /** Finds the files that a configuration names by their paths on the agent's machine. */

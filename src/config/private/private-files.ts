@@ -12,6 +12,7 @@ import { parseSnapshotName } from '../../model/snapshot-name.js'
 import type { Settings } from '../settings.js'
 import type { Declared } from '../types.js'
 import { PrivateIndex, type PrivatePaths } from './private-index.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** A shorter secret may occur in a value by chance. */
 const shortestSecret = 16
@@ -92,11 +93,7 @@ export class PrivateFiles {
     if (found.kind === 'data' && !isSecretDataFile(found.name)) return false
     // The agent's data has changed since it was published.
     if (found.kind === 'data' && path.posix.basename(found.name) === path.posix.basename(name)) return true
-    try {
-      return readSmallFileBytes(real, value.length)?.equals(value) === true
-    } catch {
-      return false
-    }
+    return unlessThrows(() => readSmallFileBytes(real, value.length)?.equals(value) === true) ?? false
   }
 
   get #index(): PrivateIndex {
@@ -120,19 +117,11 @@ function conventionalSecretFiles(): readonly string[] {
 }
 
 function workingDirectory(): string | undefined {
-  try {
-    return process.cwd()
-  } catch {
-    // It has been deleted.
-    return undefined
-  }
+  // It has been deleted.
+  return unlessThrows(() => process.cwd())
 }
 
 /** Such as `/proc/self/environ`, wherever it is mounted. Files such as `/proc/version` are public. */
 function isProcessFile(real: string): boolean {
-  try {
-    return !/^\/proc\/\D/.test(real) && fs.statfsSync(real).type === procFileSystem
-  } catch {
-    return false
-  }
+  return unlessThrows(() => !/^\/proc\/\D/.test(real) && fs.statfsSync(real).type === procFileSystem) ?? false
 }

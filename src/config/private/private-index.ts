@@ -4,6 +4,7 @@ import { isSecretDataFile } from './secret-data-files.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
 import { formatOf, isNotTemporaryFile } from '../read/listing.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** Maximum entries of the data directory that are listed. The others are still recognized by their location. */
 const maxDataEntries = 10_000
@@ -34,11 +35,7 @@ interface Directory {
 export const identityOf = ({ dev, ino }: fs.BigIntStats): string => `${dev}:${ino}`
 
 function statOf(file: string): fs.BigIntStats | undefined {
-  try {
-    return fs.statSync(file, { bigint: true, throwIfNoEntry: false })
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => fs.statSync(file, { bigint: true, throwIfNoEntry: false }))
 }
 
 /** The path stands in for a file that is missing, or on a network file system without inode numbers. */
@@ -48,11 +45,7 @@ function identityAt(file: string): string {
 }
 
 function entriesOf(directory: string): readonly fs.Dirent[] {
-  try {
-    return fs.readdirSync(directory, { withFileTypes: true })
-  } catch {
-    return []
-  }
+  return unlessThrows(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []
 }
 
 /** For `validate`, which does not know `-data-dir`, and for a directory that the agent used before. */

@@ -5,6 +5,7 @@ import { tryStat } from '../../lib/fs/file-signature.js'
 import { revisionFileName } from './revision-file.js'
 import type { ConfigFormat } from './syntax/index.js'
 import type { Diagnostic } from '../types.js'
+import { tryListFolder } from '../../lib/fs/folder.js'
 
 export interface ListedFile {
   readonly path: string
@@ -115,12 +116,8 @@ function listFolder(rawPath: string, forced: ConfigFormat | undefined): PathList
 
 /** A data directory, known by its `node-id`, does not count: its JSON files are the agent's own. */
 function containsConfigFiles(folder: string): boolean {
-  try {
-    const names = fs.readdirSync(folder)
-    return names.some(isConfigFile) && !names.includes('node-id')
-  } catch {
-    return false
-  }
+  const names = tryListFolder(folder)
+  return names.some(isConfigFile) && !names.includes('node-id')
 }
 
 /**

@@ -2,6 +2,7 @@ import os from 'node:os'
 import type { InterfaceAddress } from './interface-address.js'
 import { networks } from '../../lib/net/networks.js'
 import { platform } from '../../lib/platform/index.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /**
  * Addresses of Linux interfaces without carrier, such as docker0 while no container runs. `os.networkInterfaces` omits
@@ -115,9 +116,9 @@ const isLinkLocal = ({ address }: { readonly address: string }): boolean => /^fe
 
 /** Whether any interface has an IPv6 address, loopback included. True if that cannot be determined. */
 export function hasIpv6(): boolean {
-  try {
-    return Object.values(os.networkInterfaces()).some(addresses => addresses?.some(({ family }) => family === 'IPv6'))
-  } catch {
-    return true
-  }
+  return (
+    unlessThrows(() =>
+      Object.values(os.networkInterfaces()).some(addresses => addresses?.some(({ family }) => family === 'IPv6')),
+    ) ?? true
+  )
 }

@@ -2,6 +2,7 @@ import { readEncryptionKey } from '../../lib/tls/index.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 type SecuritySettings = Pick<Settings, 'engine' | 'server' | 'hasNoRole' | 'tls' | 'autoEncrypt' | 'encryption'>
 
@@ -60,10 +61,6 @@ function checkAutoEncrypt(
 }
 
 function isServerKey(encrypt: string): boolean {
-  try {
-    return encrypt !== '' && readEncryptionKey(encrypt).servers.issuer !== undefined
-  } catch {
-    // The invalid key has already been reported.
-    return false
-  }
+  // The invalid key has already been reported.
+  return unlessThrows(() => encrypt !== '' && readEncryptionKey(encrypt).servers.issuer !== undefined) ?? false
 }

@@ -13,6 +13,7 @@ import type { Change, DeclaredEntry, DeclaredKind, DeclaredLoad, Dissent, Failur
 import { contentOf, keyOf, permissionsOf, storedObject, type AclObject } from './acl-permissions.js'
 import { withoutRevoked, type RevocationFacts } from './acl-revocations.js'
 import { readJoinTokenFile, readSecretFile } from './secret-file.js'
+import { unlessThrows } from '../../lib/errors.js'
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
 const leaderCatchUpMs = 10_000
@@ -200,18 +201,10 @@ const deletion = (origin: AclOrigin): Change => {
 
 function withSecret(definition: DeclaredAclObject): AclObject {
   if (definition.kind === 'token')
-    return { ...definition, secret: unlessUnreadable(readSecretFile, definition.secretFile) ?? '' }
+    return { ...definition, secret: unlessThrows(() => readSecretFile(definition.secretFile)) ?? '' }
   if (definition.kind !== 'join-token') return definition
-  const { hash = '', ca = '' } = unlessUnreadable(readJoinTokenFile, definition.secretFile) ?? {}
+  const { hash = '', ca = '' } = unlessThrows(() => readJoinTokenFile(definition.secretFile)) ?? {}
   return { ...definition, secret: hash, ca }
-}
-
-function unlessUnreadable<Secret>(read: (file: string) => Secret, file: string): Secret | undefined {
-  try {
-    return read(file)
-  } catch {
-    return undefined
-  }
 }
 
 /** Servers must agree on the secret of a token, and not on where it is. */

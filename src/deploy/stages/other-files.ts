@@ -1,7 +1,7 @@
 // Compares the files that a host receives but does not load as configuration, such as scripts.
 import path from 'node:path'
 import { tryStat } from '../../lib/fs/file-signature.js'
-import { namesIn } from '../../lib/fs/names-in.js'
+import { tryListFolder } from '../../lib/fs/folder.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
 import {
   differingKeys,
@@ -47,7 +47,7 @@ export class OtherFiles {
 function* walk(directory: string, hosts: string, ancestors: readonly string[]): Generator<Listing[number]> {
   const real = canonicalPath(directory)
   if (ancestors.includes(real)) return
-  for (const name of namesIn(directory)) {
+  for (const name of tryListFolder(directory)) {
     const file = path.join(directory, name)
     if (name === '.git' || file === hosts) continue
     const stats = tryStat(file)

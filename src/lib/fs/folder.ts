@@ -1,6 +1,6 @@
 import { accessSync, constants, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { errorCode } from '../errors.js'
+import { errorCode, unlessThrows } from '../errors.js'
 
 /**
  * Creates a directory and its missing parents. Node's recursive mkdir loops forever where mkdir keeps failing with
@@ -26,9 +26,5 @@ export function assertWritable(folder: string): void {
 
 /** Returns the names in a directory, or none if it cannot be read. */
 export function tryListFolder(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder)
-  } catch {
-    return []
-  }
+  return unlessThrows(() => readdirSync(folder)) ?? []
 }

@@ -1,16 +1,13 @@
 import { realpathSync } from 'node:fs'
 import path from 'node:path'
+import { unlessThrows } from '../errors.js'
 
 /**
  * Returns a path as the file system spells it: without links or Windows' short names, and in the stored letter case.
  * Returns it unchanged if it cannot be resolved.
  */
 export function canonicalPath(file: string): string {
-  try {
-    return realpathSync.native(file)
-  } catch {
-    return file
-  }
+  return unlessThrows(() => realpathSync.native(file)) ?? file
 }
 
 /** Whether `file` is `directory` or lies below it. Does not resolve links. */
@@ -25,9 +22,5 @@ export function isInside(directory: string, file: string, syntax = path): boolea
  * affect how paths resolve.
  */
 export function workingDirectory(): string {
-  try {
-    return process.cwd()
-  } catch {
-    return '.'
-  }
+  return unlessThrows(() => process.cwd()) ?? '.'
 }

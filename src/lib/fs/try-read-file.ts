@@ -1,17 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { decodeForDisplay } from '../text/decode-text.js'
+import { unlessThrows } from '../errors.js'
 
 /**
  * Reads a text file. Returns undefined if it is missing or unreadable, for callers that treat both the same.
  * Invalid bytes are replaced, so the result must not be stored.
  */
 export function tryReadFile(file: string, decode: (bytes: Buffer) => string = legacyHookDecode): string | undefined {
-  try {
-    return decode(readFileSync(file))
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => decode(readFileSync(file)))
 }
 
 /** Reads a file whose lines a message quotes. */
