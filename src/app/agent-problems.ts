@@ -1,4 +1,3 @@
-import type { CheckRunner } from '../checks/index.js'
 import { hasIpv6 } from '../config/index.js'
 import type { Problem } from '../lib/problem.js'
 import { pendingKeyRemedy } from './startup/keyring-file.js'
@@ -18,6 +17,7 @@ import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './problems
 import { templateProblems } from './consumers/template-problems.js'
 import { viewProblems } from './problems/view-problems.js'
 import type { ServedParts } from './serve-own-health.js'
+import type { CheckRunner } from '../checks/runner.js'
 
 interface AgentComponents extends ServedParts {
   /** Grows when the agent creates another runner. */

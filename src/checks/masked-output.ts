@@ -2,11 +2,10 @@ import { requestSecrets, withoutRequestSecrets } from '../lib/text/request-secre
 import { SecretValues, type SecretMask } from '../lib/text/secret-values.js'
 import { isSecretRequestHeader } from '../lib/text/secret-words.js'
 import type { CheckDefinition } from './schema/index.js'
+import { memoizeWeakly } from '../lib/data/memoize.js'
 
 /** A shorter value may be an ordinary word, as in `?key=status`. */
 const shortestSecret = 8
-
-const secretsByKind = new WeakMap<CheckDefinition['kind'], SecretMask | undefined>()
 
 const url = /:\/\/(?:(?<user>[^\s"/:@]*)(?::(?<password>[^\s"/]*))?@)?[^\s"/?]*(?<rest>[^\s"\\]*)/g
 const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i
@@ -28,21 +27,20 @@ const headerSecrets = (kind: CheckDefinition['kind']): readonly string[] =>
     .flatMap(([, values]) => values)
 
 /** Returns the secrets in the URLs and headers of a check's options; undefined if there are none. */
-function ownSecrets(kind: CheckDefinition['kind']): SecretMask | undefined {
+const ownSecrets = memoizeWeakly((kind: CheckDefinition['kind']): SecretMask | undefined => {
   const options = JSON.stringify(kind)
   const named = requestSecrets(options).map(([start, end]) => options.slice(start, end))
   const secrets = new SecretValues()
   for (const secret of [...named, ...urlSecrets(options), ...headerSecrets(kind)])
     if (secret.length >= shortestSecret) secrets.add(secret)
   return secrets.isEmpty ? undefined : secrets
-}
+})
 
 /**
  * Returns a check's output as it may be stored, where everyone who may look the service up can read it. The target may
  * repeat a secret of the request without its name, so the check's own secrets are also masked by their values.
  */
 export function maskedOutput({ kind }: CheckDefinition, output: string, agentSecrets: SecretMask): string {
-  if (!secretsByKind.has(kind)) secretsByKind.set(kind, ownSecrets(kind))
   const masked = agentSecrets.mask(output)
-  return withoutRequestSecrets(secretsByKind.get(kind)?.mask(masked) ?? masked)
+  return withoutRequestSecrets(ownSecrets(kind)?.mask(masked) ?? masked)
 }

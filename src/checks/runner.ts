@@ -12,12 +12,15 @@ import { PolledChecks, type StartReason } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
 import { countsAt } from './thresholds.js'
-import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
+import type { CheckReports, CheckResult, ResumedState, RunnerDependencies } from './types.js'
 
 /** Creates an agent's check runner. Nothing runs before `start`. */
 export const createCheckRunner = (deps: RunnerDependencies): CheckRunner => new Runner(deps)
 
-class Runner implements CheckRunner {
+export type CheckRunner = Pick<Runner, keyof Runner>
+
+/** Runs checks, each on its own timer, with bounded concurrency. */
+class Runner {
   readonly #reports: CheckReports
   readonly #secrets: SecretMask
   readonly #definitions = new Map<string, CheckDefinition>()
@@ -55,6 +58,12 @@ class Runner implements CheckRunner {
     })
   }
 
+  /**
+   * Starts a check, or replaces the one with the same ID. An equivalent definition is a no-op: timers, thresholds and
+   * any run in progress continue. `resume` is the initial state, from disk or from the replaced check. With it, the
+   * first run may be delayed by up to 10 s; without it, the check runs almost immediately. A changed check always runs
+   * almost immediately. Does nothing after `close`.
+   */
   start(definition: CheckDefinition, resume?: ResumedState): void {
     if (this.#closed) return
     if (definition.kind.type === 'container') {
@@ -103,10 +112,15 @@ class Runner implements CheckRunner {
     this.#runnerFor(definition).stop(checkId)
   }
 
+  /**
+   * Records a TTL update from the application.
+   * @throws MusterError CHECK_NOT_TTL if no TTL check has this ID
+   */
   heartbeat(checkId: string, status: CheckStatus, output: string): void {
     this.#ttl.heartbeat(checkId, status, this.#secrets.mask(output))
   }
 
+  /** Returns when a running TTL check expires, in wall-clock milliseconds, so that it can be persisted. */
   ttlDeadline(checkId: string): number | undefined {
     return this.#ttl.deadline(checkId)
   }
@@ -115,20 +129,27 @@ class Runner implements CheckRunner {
     return { ...this.#counts }
   }
 
+  /** Returns how many milliseconds each late check has waited for its next run, or had to wait for its last run. */
   delays(): readonly number[] {
     return this.#polled.delays()
   }
 
+  /** Returns the runs with the current definition, whatever the thresholds made of them. A TTL update is a run. */
   runsOf(checkId: string): Runs {
     const definition = this.#definitions.get(checkId)
     return (definition && this.#runnerFor(definition).runsOf(checkId)) ?? noRuns
   }
 
+  /**
+   * Makes the selected polled checks, and all alias checks, start another run.
+   * @param minSpreadMs the runs are spread over at least this time, and over more if there are many
+   */
   rerun(isSelected: (checkId: string) => boolean, minSpreadMs?: number): void {
     this.#polled.rerun(isSelected, minSpreadMs)
     this.#alias.rerun()
   }
 
+  /** Stops all checks, kills runs in progress and waits for them to exit. */
   async close(): Promise<void> {
     this.#closed = true
     for (const id of [...this.#definitions.keys()]) this.stop(id)

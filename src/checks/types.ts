@@ -1,13 +1,11 @@
 import type { SecureContext } from 'node:tls'
-import type { KindName, PolledName, PolledOptions } from './schema/index.js'
+import type { PolledName, PolledOptions } from './schema/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { WebProxies } from '../lib/http/proxy-variables.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../model/catalog/health.js'
-import type { Runs } from '../model/run-record.js'
-import type { CheckDefinition } from './schema/index.js'
 
 /** The result of one run. */
 export interface CheckResult {
@@ -87,37 +85,6 @@ export interface ResumedState {
   readonly isConfirmed?: boolean
   /** A polled check runs at once, whatever its declared initial status. */
   readonly isUrgent?: boolean
-}
-
-/** Runs checks, each on its own timer, with bounded concurrency. */
-export interface CheckRunner {
-  /**
-   * Starts a check, or replaces the one with the same ID. An equivalent definition is a no-op: timers, thresholds and
-   * any run in progress continue. `resume` is the initial state, from disk or from the replaced check. With it, the
-   * first run may be delayed by up to 10 s; without it, the check runs almost immediately. A changed check always runs
-   * almost immediately. Does nothing after `close`.
-   */
-  start(definition: CheckDefinition, resume?: ResumedState): void
-  stop(checkId: string): void
-  /**
-   * Records a TTL update from the application.
-   * @throws MusterError CHECK_NOT_TTL if no TTL check has this ID
-   */
-  heartbeat(checkId: string, status: CheckStatus, output: string): void
-  /** Returns when a running TTL check expires, in wall-clock milliseconds, so that it can be persisted. */
-  ttlDeadline(checkId: string): number | undefined
-  counts(): Readonly<Record<KindName, number>>
-  /** Returns how many milliseconds each late check has waited for its next run, or had to wait for its last run. */
-  delays(): readonly number[]
-  /** Returns the runs with the current definition, whatever the thresholds made of them. A TTL update is a run. */
-  runsOf(checkId: string): Runs
-  /**
-   * Makes the selected polled checks, and all alias checks, start another run.
-   * @param minSpreadMs the runs are spread over at least this time, and over more if there are many
-   */
-  rerun(isSelected: (checkId: string) => boolean, minSpreadMs?: number): void
-  /** Stops all checks, kills runs in progress and waits for them to exit. */
-  close(): Promise<void>
 }
 
 /** `random` returns a value in [0, 1) and is used to stagger first runs. */

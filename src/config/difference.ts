@@ -13,34 +13,13 @@ const none: ReadonlyMap<string, never> = new Map<string, never>()
  * order: checks are removed before their services and added after them.
  */
 export function difference(before: Comparable, after: Comparable): readonly DeclaredChange[] {
-  const changes: DeclaredChange[] = []
-  if (before.checks !== after.checks) {
-    for (const [id, old] of before.checks)
-      if (!after.checks.has(id)) changes.push({ kind: 'check', op: 'remove', id, before: old })
-  }
-  if (before.services !== after.services) {
-    // `forEach` is the only iteration that does not allocate a pair for each entry.
-    before.services.forEach((old, id) => {
-      if (!after.services.has(id)) changes.push({ kind: 'service', op: 'remove', id, before: old })
-    })
-  }
-  if (before.services !== after.services) {
-    after.services.forEach((declared, id) => {
-      const old = before.services.get(id)
-      if (old === undefined) changes.push({ kind: 'service', op: 'add', id, declared })
-      else if (!same(old, declared)) changes.push({ kind: 'service', op: 'change', id, declared, before: old })
-    })
-  }
-  if (before.checks !== after.checks) {
-    after.checks.forEach((declared, id) => {
-      const old = before.checks.get(id)
-      if (old === undefined) changes.push({ kind: 'check', op: 'add', id, declared })
-      else if (!same(old, declared)) changes.push({ kind: 'check', op: 'change', id, declared, before: old })
-    })
-  }
+  const services = mapDifference(before.services, after.services, id => ['service', id] as const)
+  const checks = mapDifference(before.checks, after.checks, id => ['check', id] as const)
   return [
-    ...changes,
-    ...templateDifference(before.templates ?? none, after.templates ?? none),
+    ...checks.filter(({ op }) => op === 'remove'),
+    ...services,
+    ...checks.filter(({ op }) => op !== 'remove'),
+    ...mapDifference(before.templates ?? none, after.templates ?? none, id => ['template', id] as const),
     ...watchDifference(before.watches ?? [], after.watches ?? []),
     ...namedDifference(before.access ?? none, after.access ?? none),
     ...namedDifference(before.objects ?? none, after.objects ?? none),
@@ -51,15 +30,28 @@ export function difference(before: Comparable, after: Comparable): readonly Decl
 export const originOfChange = (change: DeclaredChange): Origin =>
   (change.op === 'remove' ? change.before : change.declared).origin
 
-function templateDifference(before: Declared['templates'], after: Declared['templates']): readonly DeclaredChange[] {
-  const changes: DeclaredChange[] = []
+/** Lists the removals first. */
+function mapDifference<Kind, Entry extends { readonly definition: unknown }>(
+  before: ReadonlyMap<string, Entry>,
+  after: ReadonlyMap<string, Entry>,
+  nameOf: (key: string, entry: Entry) => readonly [kind: Kind, id: string],
+): readonly ChangeOf<Kind, Entry>[] {
+  const changes: ChangeOf<Kind, Entry>[] = []
   if (before === after) return changes
-  for (const [id, old] of before) if (!after.has(id)) changes.push({ kind: 'template', op: 'remove', id, before: old })
-  for (const [id, declared] of after) {
-    const old = before.get(id)
-    if (old === undefined) changes.push({ kind: 'template', op: 'add', id, declared })
-    else if (!same(old, declared)) changes.push({ kind: 'template', op: 'change', id, declared, before: old })
-  }
+  // `forEach` is the only iteration that does not allocate a pair for each entry.
+  before.forEach((old, key) => {
+    if (after.has(key)) return
+    const [kind, id] = nameOf(key, old)
+    changes.push({ kind, op: 'remove', id, before: old })
+  })
+  after.forEach((declared, key) => {
+    const old = before.get(key)
+    if (old !== undefined && same(old, declared)) return
+    const [kind, id] = nameOf(key, declared)
+    changes.push(
+      old === undefined ? { kind, op: 'add', id, declared } : { kind, op: 'change', id, declared, before: old },
+    )
+  })
   return changes
 }
 
@@ -92,17 +84,7 @@ export function namedDifference<
   before: ReadonlyMap<string, Entry>,
   after: ReadonlyMap<string, Entry>,
 ): readonly ChangeOf<Entry['definition']['kind'], Entry>[] {
-  const changes: ChangeOf<Entry['definition']['kind'], Entry>[] = []
-  if (before === after) return changes
-  for (const [key, old] of before)
-    if (!after.has(key)) changes.push({ kind: old.definition.kind, op: 'remove', id: old.definition.name, before: old })
-  for (const [key, declared] of after) {
-    const { kind, name: id } = declared.definition
-    const old = before.get(key)
-    if (old === undefined) changes.push({ kind, op: 'add', id, declared })
-    else if (!same(old, declared)) changes.push({ kind, op: 'change', id, declared, before: old })
-  }
-  return changes
+  return mapDifference(before, after, (_key, { definition }) => [definition.kind, definition.name])
 }
 
 const same = (a: { readonly definition: unknown }, b: { readonly definition: unknown }): boolean =>

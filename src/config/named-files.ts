@@ -4,6 +4,7 @@ import type { PathLookup } from './path-lookup.js'
 import type { ConfigContent } from './read/content.js'
 import { formValues, type ValueForm } from './read/value-forms.js'
 import type { Diagnostic } from './types.js'
+import { memoizeWeakly } from '../lib/data/memoize.js'
 
 export type NamingContent = Pick<ConfigContent, 'file' | 'written' | 'referenced'>
 
@@ -20,25 +21,19 @@ interface NamedPath {
   readonly name: string
 }
 
-const cache = new WeakMap<NamingContent, readonly NamedPath[]>()
-
 /** Returns the paths that a config names, and some strings that are no paths. */
-export function pathsIn(content: NamingContent): readonly NamedPath[] {
-  const known = cache.get(content)
-  if (known !== undefined) return known
+export const pathsIn = memoizeWeakly((content: NamingContent): readonly NamedPath[] => {
   const paths = formValues(content.written).flatMap(({ form, path: [section], value }) => {
     const texts = [value].flat().filter(text => typeof text === 'string')
     if (formsWithWords.has(form)) return [...new Set(texts.flatMap(wordsOf))]
     if (form !== 'file' && form !== 'path') return []
     return section === 'kv' ? texts.map(text => path.resolve(path.dirname(content.file), text)) : texts
   })
-  const all = [...paths, ...(content.referenced?.keys() ?? [])].map(written => ({
+  return [...paths, ...(content.referenced?.keys() ?? [])].map(written => ({
     written,
     name: path.basename(written),
   }))
-  cache.set(content, all)
-  return all
-}
+})
 
 /**
  * Removes the warnings about skipped files that the configuration names. A subdirectory counts as named if all the

@@ -5,6 +5,7 @@ import type { SecretValues } from '../lib/text/secret-values.js'
 import { nodeAt } from './read/keys.js'
 import type { Settings } from './settings.js'
 import type { NeedsRestart, Origin } from './types.js'
+import { mapValues } from '../lib/data/map-values.js'
 
 /** Paths in {@link Settings} that are not simply the config key in camelCase. The most specific match wins. */
 const names: readonly (readonly [string, string])[] = [
@@ -94,7 +95,6 @@ export function redactValue(key: string, value: unknown): unknown {
 /** Returns the settings with secrets redacted. */
 export function withoutSecrets(settings: Settings): Settings {
   const { acl, cluster, encryption, etcd, mirror, sources } = settings
-  const { tokens } = acl
   const redactSecret = (secret: string): string => (secret === '' ? '' : hidden)
   return {
     ...settings,
@@ -107,18 +107,7 @@ export function withoutSecrets(settings: Settings): Settings {
     mirror: { ...mirror, token: redactSecret(mirror.token) },
     sources: { docker: { ...sources.docker, token: redactSecret(sources.docker.token) } },
     encryption: { ...encryption, encrypt: redactSecret(encryption.encrypt) },
-    acl: {
-      ...acl,
-      tokens: {
-        initialManagement: redactSecret(tokens.initialManagement),
-        default: redactSecret(tokens.default),
-        agent: redactSecret(tokens.agent),
-        agentRecovery: redactSecret(tokens.agentRecovery),
-        replication: redactSecret(tokens.replication),
-        configFileServiceRegistration: redactSecret(tokens.configFileServiceRegistration),
-        dns: redactSecret(tokens.dns),
-      },
-    },
+    acl: { ...acl, tokens: mapValues(acl.tokens, redactSecret) },
   }
 }
 

@@ -50,14 +50,18 @@ export interface TagCheck {
   readonly check: CheckDefinition
 }
 
-export interface DeclaredService {
-  readonly definition: ServiceDefinition
+/** A definition and its position in a file. */
+export interface Declaration<Definition> {
+  readonly definition: Definition
   readonly origin: Origin
 }
-export interface DeclaredCheck {
-  readonly definition: CheckDefinition
-  readonly origin: Origin
-}
+
+export type DeclaredService = Declaration<ServiceDefinition>
+export type DeclaredCheck = Declaration<CheckDefinition>
+export type DeclaredTemplate = Declaration<TemplateDefinition>
+export type DeclaredAccessEntry = Declaration<DeclaredAclObject>
+export type DeclaredObject<Definition extends ObjectDefinition = ObjectDefinition> = Declaration<Definition>
+
 /** A watch declared in a config file, validated but not interpreted here. `written` uses the schema's keys. */
 export interface DeclaredWatch {
   readonly written: Readonly<Record<string, unknown>>
@@ -106,16 +110,6 @@ export interface TemplateDefinition {
   readonly sandboxPath: string
 }
 
-export interface DeclaredTemplate {
-  readonly definition: TemplateDefinition
-  readonly origin: Origin
-}
-
-export interface DeclaredAccessEntry {
-  readonly definition: DeclaredAclObject
-  readonly origin: Origin
-}
-
 interface KeyOptions {
   readonly flags: number
   /** Written only while absent, and writable through the API. */
@@ -155,11 +149,6 @@ export interface NodeDefinition {
 
 /** Something that servers declare for the whole datacenter, other than an ACL object. */
 export type ObjectDefinition = KeyDefinition | PrefixDefinition | QueryDefinition | NodeDefinition
-
-export interface DeclaredObject<Definition extends ObjectDefinition = ObjectDefinition> {
-  readonly definition: Definition
-  readonly origin: Origin
-}
 
 /** Everything that the config files declare, by ID. */
 export interface Declared extends DeclaredEntries {

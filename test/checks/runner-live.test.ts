@@ -1,10 +1,11 @@
 import t from 'tap'
-import { createCheckRunner, type CheckRunner } from '../../src/checks/index.js'
+import { createCheckRunner } from '../../src/checks/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { definition, plainTls } from './definition.js'
 import { newRandom } from '../support/seeded.js'
+import type { CheckRunner } from '../../src/checks/runner.js'
 
 /** A runner on the machine's clock and the last report of each check. */
 function live(): { runner: CheckRunner; last: Map<string, string>; reports: () => number } {

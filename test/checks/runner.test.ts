@@ -1,9 +1,10 @@
 import t from 'tap'
 import { checkKinds } from '../../src/checks/schema/index.js'
-import { createCheckRunner, type AliasedCheck, type CheckRunner } from '../../src/checks/index.js'
+import { createCheckRunner, type AliasedCheck } from '../../src/checks/index.js'
 import type { CheckStatus } from '../../src/model/catalog/health.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { definition, plainTls, someTcp } from './definition.js'
+import type { CheckRunner } from '../../src/checks/runner.js'
 
 /** A runner on a fake clock, its reports (`id status output`), the services it reaped, and fake alias targets. */
 function setup() {

@@ -1,4 +1,3 @@
-import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
 import { renamedTtlCheck } from '../../model/catalog/generated-ids.js'
 import { serviceGroup, type CheckListing, type ObservedCheck } from '../../model/observed-check.js'
@@ -13,23 +12,18 @@ import type { ChangedChecks } from './check-changes.js'
 import { isInMaintenance } from './maintenance.js'
 import { identityOf } from './same-check.js'
 import type { TagChecks } from './tag-checks.js'
+import type { CheckRunner } from '../../checks/runner.js'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 
 type CheckKey = Pick<ObservedCheck, 'key' | 'version' | 'kind'>
 
-const keys = new WeakMap<CheckDefinition, CheckKey>()
-
 /** An application addresses a TTL check by its ID. Any other check is identified by what it does. */
-export function checkKeyOf(definition: CheckDefinition): CheckKey {
-  const known = keys.get(definition)
-  if (known !== undefined) return known
+export const checkKeyOf = memoizeWeakly((definition: CheckDefinition): CheckKey => {
   const { type, serviceId, hash } = identityOf(definition)
-  const key: CheckKey =
-    type === 'ttl'
-      ? { key: `ttl ${definition.id}`, version: hash, kind: 'ttl' }
-      : { key: `check ${hash} ${serviceId}`, kind: 'polled' }
-  keys.set(definition, key)
-  return key
-}
+  return type === 'ttl'
+    ? { key: `ttl ${definition.id}`, version: hash, kind: 'ttl' }
+    : { key: `check ${hash} ${serviceId}`, kind: 'polled' }
+})
 
 interface RunningChecks {
   readonly local: LocalState

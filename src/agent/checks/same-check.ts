@@ -3,14 +3,13 @@ import type { CheckDefinition } from '../../config/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { isGeneratedId } from '../../model/catalog/generated-ids.js'
 import type { CheckIdentity } from '../persistence/persisted-format.js'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 
 export interface IdentifiedCheck extends CheckIdentity {
   readonly id: string
   /** Set for a registration, which only a check with the same ID can precede. */
   readonly hasFixedId?: boolean
 }
-
-const identities = new WeakMap<CheckDefinition, CheckIdentity>()
 
 const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url').slice(0, 10)
 
@@ -19,22 +18,18 @@ const relativeTargetOf = ({ kind, written }: CheckDefinition): string =>
   digestOf({ ...kind, interval: 0, timeout: 0, address: '', url: written.HTTP })
 
 /** TTL checks have no target, so their names and notes tell them apart. */
-export function identityOf(definition: CheckDefinition): CheckIdentity {
-  const known = identities.get(definition)
-  if (known !== undefined) return known
+export const identityOf = memoizeWeakly((definition: CheckDefinition): CheckIdentity => {
   const { serviceId, kind, name, notes, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical } =
     definition
   const labels = kind.type === 'ttl' ? [/^Service '.*' check$/.test(name) ? '' : name, notes] : []
-  const identity = {
+  return {
     serviceId,
     type: kind.type,
     hash: digestOf([kind, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical, labels]),
     ...('interval' in kind && { target: digestOf({ ...kind, interval: 0, timeout: 0 }) }),
     ...(definition.followsService === true && { relativeTarget: relativeTargetOf(definition) }),
   }
-  identities.set(definition, identity)
-  return identity
-}
+})
 
 const hasGeneratedId = ({ id, serviceId, hasFixedId = false }: IdentifiedCheck): boolean =>
   !hasFixedId && isGeneratedId(id, serviceId)

@@ -16,6 +16,7 @@ import {
   type PersistedService,
   type PersistedStatus,
 } from './persisted-format.js'
+import { mapValues } from '../../lib/data/map-values.js'
 
 /** State loaded from the data directory at startup. */
 export interface Restored {
@@ -24,19 +25,30 @@ export interface Restored {
   readonly statuses: ReadonlyMap<string, PersistedStatus>
 }
 
+/** The files in `config/` of the data directory. */
+const storeFiles = {
+  /** The last valid version of each config file. */
+  lastGood: 'last-good',
+  /** The last valid version of the sources of templates. */
+  templateSources: 'last-good-templates',
+  /** What the token of each template could read. */
+  templateBaselines: 'template-baselines',
+  /** The revision that runs from each config directory. */
+  revisions: 'revisions',
+  /** Which checks are suspect. */
+  suspects: 'suspects',
+  /** The instances that were in DNS before a deployment. */
+  served: 'served',
+  /** The files in which a server has declared keys, queries and nodes. */
+  declaringFiles: 'declaring-files',
+}
+
 /**
  * Agent state that survives a restart. Promises resolve when the entry is durable and can be acknowledged to a client.
  * They reject if the write fails, and the write is then retried. Check statuses and config file contents are batched
  * and written within a second.
  */
-export interface Persistence {
-  readonly lastGood: LastGoodStore
-  readonly templateSources: LastGoodStore
-  readonly templateBaselines: LastGoodStore
-  readonly revisions: LastGoodStore
-  readonly suspects: LastGoodStore
-  readonly served: LastGoodStore
-  readonly declaringFiles: LastGoodStore
+export interface Persistence extends Readonly<Record<keyof typeof storeFiles, LastGoodStore>> {
   restore(): Restored
   /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
   setNodeName(name: string): void
@@ -77,29 +89,15 @@ export interface Persistence {
   discard(): Promise<void>
 }
 
-const openGateJournals = (dataDir: string, clock: Clock, log: Logger) => ({
-  revisions: new Journal(join(dataDir, 'config', 'revisions'), clock, log),
-  suspects: new Journal(join(dataDir, 'config', 'suspects'), clock, log),
-  served: new Journal(join(dataDir, 'config', 'served'), clock, log),
-})
-
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
- * states, and `config/last-good` and `config/last-good-templates` for the last valid version of definition files and of
- * the sources of templates. `config/template-baselines` has what the token of each template could read,
- * `config/revisions` the revision that runs from each config directory, and `config/suspects` which checks are suspect.
- * `config/served` has the instances that were in DNS before a deployment.
- * `config/declaring-files` lists the files in which a server has declared keys, queries and nodes.
+ * states, and the {@link storeFiles}.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
   const statuses = new Journal(join(dataDir, 'checks', 'state', 'journal'), clock, log)
-  const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
-  const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
-  const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
-  const gate = openGateJournals(dataDir, clock, log)
-  const declaring = new Journal(join(dataDir, 'config', 'declaring-files'), clock, log)
-  const files = [registered, statuses, texts, sources, baselines, ...Object.values(gate), declaring]
+  const journals = mapValues(storeFiles, name => new Journal(join(dataDir, 'config', name), clock, log))
+  const files = [registered, statuses, ...Object.values(journals)]
   importLegacyRegistrations(registered, dataDir, log)
   const stored = registered.entries()
   const found = {
@@ -110,13 +108,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const put = (key: string, entry: PersistedService | PersistedCheck): Promise<void> =>
     registered.put(key, { Node, ...entry })
   return {
-    lastGood: journalStore(texts),
-    templateSources: journalStore(sources),
-    templateBaselines: journalStore(baselines),
-    revisions: journalStore(gate.revisions),
-    suspects: journalStore(gate.suspects),
-    served: journalStore(gate.served),
-    declaringFiles: journalStore(declaring),
+    ...mapValues(journals, journalStore),
     restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
     setNodeName: name => (Node = name),
     moveInheritedTo: file => moveInherited(registered, Node, file),
@@ -217,13 +209,7 @@ function parseEntries<Entry>(
 export function noPersistence(): Persistence {
   const done = (): Promise<void> => Promise.resolve()
   return {
-    lastGood: inMemoryStore(),
-    templateSources: inMemoryStore(),
-    templateBaselines: inMemoryStore(),
-    revisions: inMemoryStore(),
-    suspects: inMemoryStore(),
-    served: inMemoryStore(),
-    declaringFiles: inMemoryStore(),
+    ...mapValues(storeFiles, inMemoryStore),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     setNodeName: () => undefined,
     moveInheritedTo: () => Promise.resolve(0),

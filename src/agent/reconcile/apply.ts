@@ -1,4 +1,3 @@
-import type { CheckRunner } from '../../checks/index.js'
 import type { CheckDefinition } from '../../config/index.js'
 import type { CheckStates } from '../checks/check-states.js'
 import type { InitialState } from '../checks/initial-states.js'
@@ -7,6 +6,7 @@ import type { LocalState } from '../local-state.js'
 import { originText, type Entry } from '../sources/source.js'
 import type { Difference, Differences } from './compare.js'
 import { coversSame, startsUnproven } from './withhold-checks.js'
+import type { CheckRunner } from '../../checks/runner.js'
 
 export interface ApplyDependencies {
   readonly local: LocalState

@@ -1,11 +1,11 @@
 import { summarizeOutput, type Agent, type LocalCheck } from '../../agent/index.js'
-import type { CheckRunner } from '../../checks/index.js'
 import { affectsFiles } from '../../fleet/index.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { ProblemSource } from './problem-list.js'
+import type { CheckRunner } from '../../checks/runner.js'
 
 /** Names no check, so that every caller may see it. */
 export const lateCheckProblems =

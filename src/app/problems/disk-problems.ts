@@ -19,8 +19,7 @@ export const diskProblems =
       const directory = path.resolve(dataDir, folder)
       // An agent has only the folders of its role.
       return (
-        unlessThrows(() => diskProblem(directory, usageOf(directory), folder === 'etcd' ? etcdSegmentBytes : 0) ?? [])
-        ?? []
+        unlessThrows(() => diskProblem(directory, usageOf(directory), folder === 'etcd' ? etcdSegmentBytes : 0)) ?? []
       )
     })
     // The folders usually share a disk.

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { Agent, watchCatalogNode } from '../../../src/agent/index.js'
-import { createCheckRunner, type CheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
+import { createCheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
 import type { Membership } from '../../../src/cluster/index.js'
 import {
   ConfigSource,
@@ -25,6 +25,7 @@ import { variables } from './items.js'
 import { memoryPersistence } from './memory-persistence.js'
 import { nodeName, type Servers } from './servers.js'
 import { namedFile, type Setup, type StepOf } from './steps.js'
+import type { CheckRunner } from '../../../src/checks/runner.js'
 
 /** The start or the result of a check's run. */
 export interface ProbeEvent {

@@ -6,12 +6,13 @@ import { Reconciler } from '../../../src/agent/reconcile/reconciler.js'
 import { restoreRecords } from '../../../src/agent/reconcile/record-store.js'
 import { Registrations } from '../../../src/agent/registrations.js'
 import type { ServiceSource } from '../../../src/agent/sources/source.js'
-import type { CheckRunner, ResumedState } from '../../../src/checks/index.js'
+import type { ResumedState } from '../../../src/checks/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../../src/config/index.js'
 import { SecretValues } from '../../../src/lib/text/secret-values.js'
 import type { CheckStatus } from '../../../src/model/catalog/health.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import type { CheckRunner } from '../../../src/checks/runner.js'
 
 export type Definitions = readonly (ServiceDefinition | CheckDefinition)[]
 

@@ -1,6 +1,7 @@
 // An image can expose every port, so no lookup scans the list.
 import { grouped } from '../../../lib/data/grouped.js'
 import type { Container, ContainerPort } from './container.js'
+import { memoizeWeakly } from '../../../lib/data/memoize.js'
 
 interface PortIndex {
   /** The entries of a port inside the container, one for each protocol. */
@@ -9,16 +10,12 @@ interface PortIndex {
   readonly byHost: ReadonlyMap<number, readonly { readonly inner: ContainerPort; readonly address: string }[]>
 }
 
-const indexes = new WeakMap<Container['ports'], PortIndex>()
+const indexOf = memoizeWeakly((ports: Container['ports']): PortIndex => ({
+  byInner: grouped(ports, ({ port }) => port),
+  byHost: grouped(
+    ports.flatMap(inner => inner.bindings.map(binding => ({ ...binding, inner }))),
+    ({ port }) => port,
+  ),
+}))
 
-export function portIndex({ ports }: Container): PortIndex {
-  const index = indexes.get(ports) ?? {
-    byInner: grouped(ports, ({ port }) => port),
-    byHost: grouped(
-      ports.flatMap(inner => inner.bindings.map(binding => ({ ...binding, inner }))),
-      ({ port }) => port,
-    ),
-  }
-  indexes.set(ports, index)
-  return index
-}
+export const portIndex = ({ ports }: Container): PortIndex => indexOf(ports)
