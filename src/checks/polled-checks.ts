@@ -13,6 +13,7 @@ import { redefine } from './redefine.js'
 import { Schedule } from './schedule.js'
 import { applyThresholds, initialCounts, type ResultCounts } from './thresholds.js'
 import type { CheckResult, RunnerDependencies } from './types.js'
+import { critical } from './results.js'
 
 /** A check without a known status first runs within this many milliseconds... */
 const firstRunWindowMs = 200
@@ -248,7 +249,7 @@ export class PolledChecks {
           output: firstBytes(secrets.mask(result.output), outputMaxSize + containerExtraOutputBytes),
         }
     } catch (error) {
-      result = { status: 'critical', output: `the check could not be run: ${errorMessage(error)}` }
+      result = critical(`the check could not be run: ${errorMessage(error)}`)
     }
     check.run = undefined
     this.#running--

@@ -5,6 +5,7 @@ import { noTlsFiles } from '../lib/net/certificates/tls-settings.js'
 import { CertificateReloader, type CertificateSettings } from '../lib/tls/index.js'
 import { runPolledCheck } from './runners.js'
 import type { CheckResult, CheckTls, RunContext } from './types.js'
+import { critical } from './results.js'
 
 /** The agent's TLS settings that concern checks. */
 interface AgentTls {
@@ -39,7 +40,7 @@ export function runOnce(
     try {
       return await runPolledCheck(kind, { signal, outputMaxSize, tls, proxies, secrets })
     } catch (error) {
-      return { status: 'critical', output: `the check could not be run: ${errorMessage(error)}` }
+      return critical(`the check could not be run: ${errorMessage(error)}`)
     }
   }
 }

@@ -29,13 +29,9 @@ const boolFlag = (name: string, key: string, help: string): AgentFlag => ({ name
 const noEffectHelp = 'Accepted, but has no effect in this version'
 
 const listFlag = (name: string, key: string, placeholder: string, help: string): AgentFlag => ({
-  name,
-  type: 'string',
+  ...stringFlag(name, key, placeholder, help),
   repeatable: true,
-  key,
   shape: 'list',
-  placeholder,
-  help,
 })
 
 const joinFlags: readonly AgentFlag[] = [
@@ -144,23 +140,8 @@ export const agentFlags: readonly AgentFlag[] = [
   stringFlag('data-dir', 'data_dir', 'FOLDER', 'Directory for agent state. Default: muster-data'),
   stringFlag('node', 'node_name', 'NAME', 'Name of this node. Default: the host name'),
   stringFlag('node-id', 'node_id', 'UUID', 'Stable ID of this node. Default: generated once and persisted'),
-  {
-    name: 'node-meta',
-    type: 'string',
-    repeatable: true,
-    key: 'node_meta',
-    shape: 'pair',
-    placeholder: 'KEY:VALUE',
-    help: 'Metadata of this node. Repeatable',
-  },
-  {
-    name: 'datacenter',
-    aliases: ['dc'],
-    type: 'string',
-    key: 'datacenter',
-    placeholder: 'NAME',
-    help: 'Name of the datacenter. Default: dc1',
-  },
+  { ...listFlag('node-meta', 'node_meta', 'KEY:VALUE', 'Metadata of this node. Repeatable'), shape: 'pair' },
+  { ...stringFlag('datacenter', 'datacenter', 'NAME', 'Name of the datacenter. Default: dc1'), aliases: ['dc'] },
   boolFlag('server', 'server', 'Run as a server, which stores the catalog. Implied if the agent joins no others'),
   boolFlag('bootstrap', 'bootstrap', 'Become the leader without waiting for other servers'),
   intFlag(
@@ -190,24 +171,13 @@ export const agentFlags: readonly AgentFlag[] = [
   intFlag('server-port', 'ports.server', 'Raft port, for other servers. Default: 8300'),
   intFlag('serf-lan-port', 'ports.serf_lan', 'Cluster port, for other agents. Default: 8301'),
   intFlag('serf-wan-port', 'ports.serf_wan', 'WAN port, for servers of other datacenters. Default: 8302'),
-  {
-    name: 'recursor',
-    type: 'string',
-    repeatable: true,
-    key: 'recursors',
-    shape: 'list',
-    placeholder: 'ADDRESS',
-    help: 'Upstream DNS server for all other names. Repeatable',
-  },
-  {
-    name: 'allow-write-http-from',
-    type: 'string',
-    repeatable: true,
-    key: 'http_config.allow_write_http_from',
-    shape: 'list',
-    placeholder: 'CIDR',
-    help: 'Network allowed to write over HTTP. Repeatable',
-  },
+  listFlag('recursor', 'recursors', 'ADDRESS', 'Upstream DNS server for all other names. Repeatable'),
+  listFlag(
+    'allow-write-http-from',
+    'http_config.allow_write_http_from',
+    'CIDR',
+    'Network allowed to write over HTTP. Repeatable',
+  ),
   boolFlag('ui', 'ui_config.enabled', 'Serve the web UI'),
   stringFlag('ui-content-path', 'ui_config.content_path', 'PATH', 'URL path of the web UI. Default: /ui/'),
   stringFlag(

@@ -104,7 +104,7 @@ const notWritten = new MusterError('DECLARED_UNWRITTEN', 'the server that should
   hint: 'run "muster doctor" on the other servers',
 })
 
-const failureOf = ({ kind, name, location }: Change, error: unknown): Failure => ({
+export const failureOf = ({ kind, name, location }: Change, error: unknown): Failure => ({
   code: 'declared-rejected',
   kind,
   name,

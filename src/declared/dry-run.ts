@@ -1,7 +1,8 @@
 import type { CatalogReads } from '../catalog/index.js'
-import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
+import { errorCode } from '../lib/errors.js'
 import type { Change, DeclaredKind, Failure } from './kind.js'
 import { planChanges, together } from './transactions.js'
+import { failureOf } from './change-writer.js'
 
 /**
  * The rejections that would also occur in a real run. Other rejections may disappear once an earlier stage has been
@@ -24,8 +25,7 @@ export async function dryRun(kind: DeclaredKind, catalog: CatalogReads): Promise
     const planned = await planChanges(stage, catalog)
     for (const { change, error } of planned.rejected) {
       if (hasWrites && !finalRejections.has(errorCode(error) ?? '')) continue
-      const remedy = (error instanceof MusterError ? error.hint : undefined) ?? 'correct the declaration'
-      rejected.set(change, { ...change, code: 'declared-rejected', cause: errorMessage(error), remedy })
+      rejected.set(change, failureOf(change, error))
     }
     if (stage === stages.at(-1)) break
     // A write may only record where an object is declared.

@@ -4,6 +4,7 @@ import { firstBytes } from '../../../lib/http/first-bytes.js'
 import { RunRecord, type Runs } from '../../../model/run-record.js'
 import type { AliasSource, AliasState, AliasTarget, CheckResult, RunnerDependencies } from '../../types.js'
 import { redefine } from '../../redefine.js'
+import { critical } from '../../results.js'
 
 /** Aliases are evaluated at this interval even without a reported change. */
 const sweepIntervalMs = 60_000
@@ -112,13 +113,10 @@ function aliasResult(
 ): CheckResult {
   if (found === 'absent') {
     const { service, node } = target
-    if (service === '') return { status: 'critical', output: `Node ${node} could not be found` }
-    return {
-      status: 'critical',
-      output: `Service ${service} could not be found on ${node === '' ? 'this node' : `node ${node}`}`,
-    }
+    if (service === '') return critical(`Node ${node} could not be found`)
+    return critical(`Service ${service} could not be found on ${node === '' ? 'this node' : `node ${node}`}`)
   }
-  if ('error' in found) return { status: 'critical', output: found.error }
+  if ('error' in found) return critical(found.error)
   // Exclude the alias itself, or it would keep its own status forever.
   const others = found.filter(check => check.id !== id)
   if (others.length === 0) return { status: 'passing', output: 'No checks found.' }

@@ -1,4 +1,3 @@
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { dockerJson, dockerRequest } from '../../../lib/docker/client.js'
@@ -7,6 +6,7 @@ import { DockerFrames } from './frames.js'
 import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { critical, timeoutText } from '../../results.js'
 
 type Options = Parameters<PolledKind<'docker'>['run']>[0]
 
@@ -20,18 +20,15 @@ export const docker: PolledKind<'docker'> = {
     const stop = new AbortController()
     const outcome = await withDeadline<CheckResult>(signal, options.timeout, done => {
       execInContainer(options, new TailBuffer(outputMaxSize, secrets), stop.signal).then(done, (error: unknown) => {
-        done({
-          status: 'critical',
-          output: `docker: ${errorMessage(error)}`,
-        })
+        done(critical(`docker: ${errorMessage(error)}`))
       })
       return () => {
         stop.abort()
       }
     })
     if (outcome !== 'timeout' && outcome !== 'aborted') return outcome
-    const after = formatDuration(milliseconds(options.timeout))
-    return { status: 'critical', output: `Timed out (${after}) running check in container ${options.containerId}` }
+    const after = timeoutText(options)
+    return critical(`Timed out (${after}) running check in container ${options.containerId}`)
   },
 }
 

@@ -11,6 +11,7 @@ import { timerDelay } from '../../../lib/async/clock.js'
 import { containerMessageBytes } from '../../container-limits.js'
 import { checkTls } from '../../check-tls.js'
 import type { RunContext, PolledKind } from '../../types.js'
+import { critical } from '../../results.js'
 
 /** The two messages of grpc.health.v1. A response without a status means 0 (UNKNOWN). */
 export const healthRequest = message({ service: [1, string] })
@@ -30,7 +31,7 @@ export const grpc: PolledKind<'grpc'> = {
   type: 'grpc',
   async run(options, context) {
     const endpoint = await readAddress(options.address, 'tcp')
-    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
+    if (typeof endpoint === 'string') return critical(endpoint)
     const target = options.service === '' ? options.address : `${options.address}/${options.service}`
     const outcome = await withDeadline<number | GrpcError>(context.signal, options.timeout, done =>
       checkHealth(options, endpoint, context, done),
@@ -41,7 +42,7 @@ export const grpc: PolledKind<'grpc'> = {
       typeof result === 'number'
         ? servingStatusName(result)
         : `rpc error: code = ${grpcCodeName(result.code)} desc = ${result.details}`
-    return { status: 'critical', output: `gRPC check ${target}: ${reason}` }
+    return critical(`gRPC check ${target}: ${reason}`)
   },
 }
 

@@ -1,24 +1,24 @@
 import { connect, type ClientHttp2Session } from 'node:http2'
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { dial } from '../../../lib/net/dial.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { networkReason } from '../../../lib/net/dial-error.js'
 import { checkTls } from '../../check-tls.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { critical, timeoutText } from '../../results.js'
 
 /** Passes if an HTTP/2 server acknowledges a PING frame. */
 export const h2ping: PolledKind<'h2ping'> = {
   type: 'h2ping',
   async run(options, { signal, tls }) {
     const endpoint = await readAddress(options.address, 'tcp')
-    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
+    if (typeof endpoint === 'string') return critical(endpoint)
     let connected = false
     const outcome = await withDeadline<CheckResult>(signal, options.timeout, done => {
       let session: ClientHttp2Session | undefined
       const onError = (error: unknown): void => {
         const prefix = connected ? 'Failed to send HTTP2 ping' : `Failed to dial to ${options.address}`
-        done({ status: 'critical', output: `${prefix}: ${networkReason(error)}` })
+        done(critical(`${prefix}: ${networkReason(error)}`))
       }
       const disconnect = dial(
         { ...endpoint, timeoutMs: options.timeout, tls: options.useTls ? checkTls(options, tls, 'h2') : undefined },
@@ -50,9 +50,6 @@ export const h2ping: PolledKind<'h2ping'> = {
     })
     if (outcome !== 'timeout' && outcome !== 'aborted') return outcome
     const phase = connected ? 'waiting for the ping response of' : 'connecting to'
-    return {
-      status: 'critical',
-      output: `timed out after ${formatDuration(milliseconds(options.timeout))} ${phase} ${options.address}`,
-    }
+    return critical(`timed out after ${timeoutText(options)} ${phase} ${options.address}`)
   },
 }

@@ -1,6 +1,5 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { urlToHttpOptions } from 'node:url'
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { dialRequest } from '../../../lib/http/dial-request.js'
 import { decodeHeader, encodeHeader } from '../../../lib/http/header-text.js'
@@ -21,6 +20,7 @@ import { checkTls } from '../../check-tls.js'
 import type { CheckResult, PolledKind, RunContext } from '../../types.js'
 import { acceptsStatus, findMismatch } from './compare-response.js'
 import { ResponseBody } from './response-body.js'
+import { critical, timeoutText } from '../../results.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
 
@@ -53,13 +53,9 @@ export const http: PolledKind<'http'> = {
         output: `${prefix} ${responseStatus.code} ${responseStatus.phrase}${note} Output: ${probe.body.tail()}`,
       }
     }
-    if (outcome === 'timeout' || outcome === 'aborted') {
-      return {
-        status: 'critical',
-        output: `${prefix} timed out after ${formatDuration(milliseconds(options.timeout))} waiting for the response`,
-      }
-    }
-    return { status: 'critical', output: `${prefix} ${outcome.message ?? 'no answer'}` }
+    if (outcome === 'timeout' || outcome === 'aborted')
+      return critical(`${prefix} timed out after ${timeoutText(options)} waiting for the response`)
+    return critical(`${prefix} ${outcome.message ?? 'no answer'}`)
   },
 }
 

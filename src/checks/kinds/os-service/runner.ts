@@ -3,7 +3,8 @@ import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode } from '../../../lib/errors.js'
 import { platform } from '../../../lib/platform/index.js'
 import { runProcess } from '../../../lib/process/process.js'
-import type { CheckResult, PolledKind } from '../../types.js'
+import type { PolledKind } from '../../types.js'
+import { critical } from '../../results.js'
 
 /** launchd describes a job in several kilobytes, and begins with its state. */
 const maxResponseBytes = 256 * 1024
@@ -35,8 +36,6 @@ export const osService: PolledKind<'os_service'> = {
     }
   },
 }
-
-const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
 const reason = (program: string, error: Error): string =>
   errorCode(error) === 'ENOENT' ? `there is no ${program} in $PATH` : `${program} does not start: ${error.message}`

@@ -1,9 +1,9 @@
 import { basename } from 'node:path'
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode } from '../../../lib/errors.js'
 import { runProcess } from '../../../lib/process/process.js'
 import { scriptDefect } from '../../../lib/process/script-defect.js'
 import type { PolledKind } from '../../types.js'
+import { critical, timeoutText } from '../../results.js'
 
 /** Runs a command: exit code 0 is passing, 1 warning, anything else critical. */
 export const script: PolledKind<'script'> = {
@@ -19,22 +19,19 @@ export const script: PolledKind<'script'> = {
           return { status: outcome.code === 0 ? 'passing' : 'warning', output: text }
         // After `#!/usr/bin/env bash` and a carriage return, env starts, and fails to find "bash\r".
         const defect = await scriptDefect(program)
-        return { status: 'critical', output: defect === undefined ? text : `"${program}" failed: ${defect}\n\n${text}` }
+        return critical(defect === undefined ? text : `"${program}" failed: ${defect}\n\n${text}`)
       }
       case 'signal':
-        return {
-          status: 'critical',
-          output: output.total > 0 ? output.markedText() : `ended by signal ${outcome.signal}`,
-        }
+        return critical(output.total > 0 ? output.markedText() : `ended by signal ${outcome.signal}`)
       case 'no-start':
-        return { status: 'critical', output: cannotStart(program, outcome.error) }
+        return critical(cannotStart(program, outcome.error))
       case 'timeout': {
-        const first = `Timed out (${formatDuration(milliseconds(options.timeout))}) running check`
+        const first = `Timed out (${timeoutText(options)}) running check`
         const text = output.markedText({ hasEnded: false })
-        return { status: 'critical', output: text === '' ? first : `${first}\n\n${text}` }
+        return critical(text === '' ? first : `${first}\n\n${text}`)
       }
       case 'aborted':
-        return { status: 'critical', output: 'stopped' }
+        return critical('stopped')
     }
   },
 }

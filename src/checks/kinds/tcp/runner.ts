@@ -1,5 +1,4 @@
 import { isIP } from 'node:net'
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { dial } from '../../../lib/net/dial.js'
 import { isIpv6Wildcard } from '../../../lib/net/listen.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
@@ -8,6 +7,7 @@ import { checkTls } from '../../check-tls.js'
 import { DialerPool } from '../../dialers.js'
 import type { PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { critical, dialTimedOut } from '../../results.js'
 
 const dialers = new DialerPool()
 
@@ -16,7 +16,7 @@ export const tcp: PolledKind<'tcp'> = {
   type: 'tcp',
   async run(options, { signal, tls }) {
     const endpoint = await readAddress(options.address, 'tcp')
-    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
+    if (typeof endpoint === 'string') return critical(endpoint)
     const result = await withDeadline<{ error?: unknown }>(signal, options.timeout, done => {
       const connected = (outcome?: unknown): void => {
         done(outcome instanceof Error ? { error: outcome } : {})
@@ -28,13 +28,8 @@ export const tcp: PolledKind<'tcp'> = {
         connected,
       )
     })
-    if (result === 'timeout' || result === 'aborted') {
-      return {
-        status: 'critical',
-        output: `dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`,
-      }
-    }
-    if ('error' in result) return { status: 'critical', output: dialError('tcp', options.address, result.error) }
+    if (result === 'timeout' || result === 'aborted') return dialTimedOut(options)
+    if ('error' in result) return critical(dialError('tcp', options.address, result.error))
     return { status: 'passing', output: `TCP connect ${options.address}: Success` }
   },
 }

@@ -1,6 +1,5 @@
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { printable } from '../../../lib/text/printable.js'
 import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
@@ -12,6 +11,7 @@ import { checkTls } from '../../check-tls.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 import { chainOf, expiryOf, sentCertificates } from './chain.js'
 import { day, statusOfExpiry } from './limits.js'
+import { critical, dialTimedOut } from '../../results.js'
 
 type Options = Parameters<PolledKind<'tls'>['run']>[0]
 
@@ -42,8 +42,7 @@ export const tls: PolledKind<'tls'> = {
         },
       ),
     )
-    if (result === 'timeout' || result === 'aborted')
-      return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
+    if (result === 'timeout' || result === 'aborted') return dialTimedOut(options)
     if ('error' in result) return critical(dialError('tcp', options.address, result.error))
     const { trustError } = result
     const [certificate, ...issuers] = result.sent
@@ -64,8 +63,6 @@ function handshakeResult(socket: TLSSocket): HandshakeResult {
     trustError: socket.authorized ? undefined : String(trustError),
   }
 }
-
-const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
 interface ServerChain extends Pick<HandshakeResult, 'trustError'> {
   readonly certificate: X509Certificate

@@ -8,6 +8,7 @@ import { Schedule } from '../../schedule.js'
 import type { CheckResult, ResumedState } from '../../types.js'
 import { redefine } from '../../redefine.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
+import { critical } from '../../results.js'
 
 /** An expiry that was ignored is tried again after the TTL, or at most this many milliseconds. */
 const maxExtensionMs = 60_000
@@ -44,7 +45,7 @@ export class TtlChecks {
     this.#schedule = new Schedule<TtlCheck>(clock, check => {
       if (ignoresFailure(check.definition.id))
         this.#schedule.set(check, clock.monotonic() + Math.min(check.ttl, maxExtensionMs))
-      else report(check.definition, { status: 'critical', output: expiredOutput(check.lastOutput) })
+      else report(check.definition, critical(expiredOutput(check.lastOutput)))
     })
   }
 

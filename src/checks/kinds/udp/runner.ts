@@ -11,6 +11,7 @@ import { dialError } from '../../../lib/net/dial-error.js'
 import type { PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { platform, supports } from '../../../lib/platform/index.js'
+import { critical } from '../../results.js'
 
 /**
  * Sends one datagram. A reply is passing, and so is a timeout, because many UDP services ignore input they do not
@@ -20,7 +21,7 @@ export const udp: PolledKind<'udp'> = {
   type: 'udp',
   async run(options, { signal }) {
     const endpoint = await readAddress(options.address, 'udp')
-    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
+    if (typeof endpoint === 'string') return critical(endpoint)
     const probe: Probe = { closed: new LightSignal(), timeoutMs: options.timeout, isSent: false }
     const outcome = await withDeadline<{ error?: unknown }>(signal, options.timeout, done => {
       probeHost(endpoint, probe).then(done, (error: unknown) => {
@@ -30,11 +31,10 @@ export const udp: PolledKind<'udp'> = {
         probe.closed.abort()
       }
     })
-    if (outcome !== 'timeout' && outcome !== 'aborted' && 'error' in outcome) {
-      return { status: 'critical', output: dialError('udp', options.address, outcome.error) }
-    }
+    if (outcome !== 'timeout' && outcome !== 'aborted' && 'error' in outcome)
+      return critical(dialError('udp', options.address, outcome.error))
     if (!probe.isSent && outcome === 'timeout')
-      return { status: 'critical', output: `dial udp ${options.address}: name resolution timed out` }
+      return critical(`dial udp ${options.address}: name resolution timed out`)
     if (outcome === 'timeout' && !supports('udp-error'))
       return {
         status: 'warning',

@@ -1,5 +1,5 @@
 import type { InterfaceAddress } from '../interface-address.js'
-import { bitsOf, ipText, networkOf, parseIp, type IpAddress } from './ip-address.js'
+import { bitsOf, ipText, networkOf, parseIp, type IpAddress, contains } from './ip-address.js'
 import { isForwardable, isOfRfc } from './special-networks.js'
 
 /** An interface address as seen by templates. */
@@ -70,14 +70,10 @@ export const sorted = (entries: readonly InterfaceEntry[], by: readonly Order[])
   [...entries].sort((a, b) => by.reduce((result, order) => (result !== 0 ? result : order(a, b)), 0))
 
 const isInNetworks = (entry: InterfaceEntry, list: string): boolean =>
-  parseNetworks(list)?.some(network => network.family === entry.ip.family && inside(network, entry.ip)) === true
+  parseNetworks(list)?.some(network => contains(network, entry.ip)) === true
 const parseNetworks = (list: string): readonly IpAddress[] | undefined => {
   const networks = list.split('|').map(parseIp)
   return networks.every(network => network !== undefined) ? networks : undefined
-}
-const inside = (network: IpAddress, { value }: IpAddress): boolean => {
-  const { first: low, last: high } = networkOf(network)
-  return value >= low && value <= high
 }
 
 /** Returns a matcher for a list such as `10.0.0.0/8|192.168.0.0/16`, or undefined if the list is invalid. */
