@@ -30,7 +30,7 @@ export interface RestoredStatus {
   readonly status: CheckStatus
   readonly output: string
   readonly reported: boolean
-  readonly since?: number
+  readonly since?: number | undefined
   readonly old?: CheckStatus
 }
 

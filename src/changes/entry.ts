@@ -1,4 +1,4 @@
-import { isObject } from '../lib/data/plain-data.js'
+import { isObject, tryParseJson } from '../lib/data/plain-data.js'
 import type { ChangeEntry } from '../model/changes.js'
 
 const isOptional = (value: unknown, type: string): boolean => value === undefined || typeof value === type
@@ -19,12 +19,8 @@ export function isChangeEntry(value: unknown): value is ChangeEntry {
 
 /** Returns undefined for a line that a crash has cut short. */
 export function parseEntry(line: string): ChangeEntry | undefined {
-  try {
-    const value: unknown = JSON.parse(line)
-    return isChangeEntry(value) ? value : undefined
-  } catch {
-    return undefined
-  }
+  const value = tryParseJson(line)
+  return isChangeEntry(value) ? value : undefined
 }
 
 export const linesOf = (bytes: Buffer): readonly string[] => bytes.toString().split('\n')

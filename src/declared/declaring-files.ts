@@ -1,7 +1,6 @@
 import path from 'node:path'
 import type { LastGoodStore } from '../config/index.js'
-import { tryParseJson } from '../lib/data/plain-data.js'
-import { isStringArray } from '../lib/data/type-checks.js'
+import { isStringArray, tryParseJson } from '../lib/data/plain-data.js'
 import { sectionOfType, type DeclaredSection } from '../model/catalog/declared.js'
 import type { DeclaredLoad } from './kind.js'
 

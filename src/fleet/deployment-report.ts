@@ -1,5 +1,16 @@
-import { fieldsOf, isObject, type Fields } from '../lib/data/plain-data.js'
 import type { Change } from '../model/changes.js'
+import {
+  anything,
+  guarded,
+  ifValid,
+  list,
+  object,
+  objectOrEmpty,
+  oneOf,
+  orElse,
+  type Decoded,
+  type Decoder,
+} from '../lib/json/decoders.js'
 
 /** Of each list in a report. */
 export const maxDeploymentEntries = 16
@@ -8,14 +19,24 @@ export const maxPassingDigests = 100
 const maxDigestLength = 16
 const maxTextLength = 256
 
+const readText = (value: unknown): string => (typeof value === 'string' ? value.slice(0, maxTextLength) : '')
+/** A shortened name would select something else. */
+const readName = (value: unknown): string => (readText(value) === value ? value : '')
+const readAge = (value: unknown): number | undefined => (typeof value === 'number' ? Math.max(0, value) : undefined)
+const isDigest = (value: unknown): value is string => typeof value === 'string' && value.length <= maxDigestLength
+const entries = <Item>(item: Decoder<Item>): Decoder<readonly Item[]> => orElse(list(item, maxDeploymentEntries), [])
+
 /** The revisions of one config directory. */
-export interface DirectoryRevision {
-  readonly directory: string
+const directoryRevision = objectOrEmpty({
+  directory: readText,
   /** The last revision that was applied completely; '' for none. */
-  readonly running: string
+  running: readText,
   /** '' if the `REVISION` file is missing, empty or invalid. */
-  readonly onDisk: string
-}
+  onDisk: readText,
+})
+export type DirectoryRevision = Decoded<typeof directoryRevision>
+
+export const readRevisions = entries(directoryRevision)
 
 export const findingStates = [
   'not-run',
@@ -30,48 +51,57 @@ export const findingStates = [
 
 export type FindingState = (typeof findingStates)[number]
 
-export const findingKindOf = (kind: unknown): Finding['kind'] =>
-  kind === 'tag' || kind === 'watch' || kind === 'template' ? kind : 'check'
+export const findingKindOf = orElse(oneOf('tag', 'watch', 'template'), 'check')
 
-/** A check, a tag, a watch or a template that has not shown that a deployment works. */
-export interface Finding {
-  readonly state: FindingState
-  readonly kind: 'check' | 'tag' | 'watch' | 'template'
-  /** The check's ID, the tag, or the position of the watch or template. '' in the entry for all that do not fit. */
-  readonly id: string
-  /** The name of its service, or ''. */
-  readonly service: string
-  /** The name of an external node, or ''. */
-  readonly node: string
-  /**
-   * Identifies the definition of a check that has never succeeded, if its instance was not in DNS before. It must not
-   * appear in a response of the API.
-   */
-  readonly digest?: string
-}
+/**
+ * A check, a tag, a watch or a template that has not shown that a deployment works. A state of a later release counts
+ * as `otherwise`.
+ */
+const finding = (otherwise: FindingState) =>
+  objectOrEmpty({
+    state: orElse(oneOf(...findingStates), otherwise),
+    kind: findingKindOf,
+    /** The check's ID, the tag, or the position of the watch or template. '' in the entry for all that do not fit. */
+    id: readText,
+    /** The name of its service, or ''. */
+    service: readName,
+    /** The name of an external node, or ''. */
+    node: readName,
+    /**
+     * Identifies the definition of a check that has never succeeded, if its instance was not in DNS before. It must not
+     * appear in a response of the API.
+     */
+    digest: ifValid(guarded('a digest', isDigest)),
+  })
+export type Finding = Decoded<ReturnType<typeof finding>>
 
-export interface Findings {
+const findings = object({
   /** These hold the deployment back. */
-  readonly suspects: readonly Finding[]
+  suspects: entries(finding('not-run')),
   /** These do not, and the deployment may have broken them unnoticed. */
-  readonly unverified: readonly Finding[]
-}
+  unverified: entries(finding('unreported')),
+})
+export type Findings = Decoded<typeof findings>
 
 /** How far an agent has applied its files. */
-export interface DeploymentReport {
-  readonly revisions: readonly DirectoryRevision[]
+const deploymentReport = object({
+  revisions: readRevisions,
   /** What it is still doing, as {@link pendingTexts} has it. An agent of a later release may report other codes. */
-  readonly pending: readonly string[]
-  readonly own: Findings
+  pending: entries(readText),
+  own: findings,
   /** Of the declared nodes. Only the leader reports them. */
-  readonly external?: Findings | undefined
+  external: ifValid(findings),
   /** The {@link Finding.digest} of each passing check of an instance. */
-  readonly passing?: readonly string[] | undefined
+  passing: ifValid((value): readonly string[] => list(anything, maxPassingDigests)(value).filter(isDigest)),
   /** Milliseconds since the agent has applied its last revision, or one of the suspect checks has succeeded. */
-  readonly revisionAge?: number | undefined
+  revisionAge: readAge,
   /** For how many milliseconds a change of data has waited for a template. Undefined without templates. */
-  readonly templateLag?: number | undefined
-}
+  templateLag: readAge,
+})
+export type DeploymentReport = Decoded<typeof deploymentReport>
+
+/** Bounds the report of another agent. A report without findings counts as none, so that it is no success. */
+export const readDeploymentReport = ifValid(deploymentReport)
 
 /** How long a change may take to reach the templates of another agent, in ms. */
 const propagationMs = 1000
@@ -89,54 +119,6 @@ export const pendingTexts = {
 } as const
 
 export type PendingCode = keyof typeof pendingTexts
-
-const readText = (value: unknown): string => (typeof value === 'string' ? value.slice(0, maxTextLength) : '')
-const readList = (value: unknown): readonly unknown[] =>
-  Array.isArray(value) ? value.slice(0, maxDeploymentEntries) : []
-
-export const readRevisions = (value: unknown): readonly DirectoryRevision[] =>
-  readList(value)
-    .map(fieldsOf)
-    .map(one => ({ directory: readText(one.directory), running: readText(one.running), onDisk: readText(one.onDisk) }))
-
-const readAge = (value: unknown): number | undefined => (typeof value === 'number' ? Math.max(0, value) : undefined)
-
-/** A shortened name would select something else. */
-const readName = (value: unknown): string => (readText(value) === value ? value : '')
-
-const isDigest = (value: unknown): value is string => typeof value === 'string' && value.length <= maxDigestLength
-
-/** A state of a later release counts as `otherwise`. */
-const readFindingList = (value: unknown, otherwise: FindingState): readonly Finding[] =>
-  readList(value)
-    .map(fieldsOf)
-    .map(({ state, kind, id, service, node, digest }) => ({
-      state: findingStates.find(one => one === state) ?? otherwise,
-      kind: findingKindOf(kind),
-      id: readText(id),
-      service: readName(service),
-      node: readName(node),
-      ...(isDigest(digest) && { digest }),
-    }))
-
-const readFindings = ({ suspects, unverified }: Fields): Findings => ({
-  suspects: readFindingList(suspects, 'not-run'),
-  unverified: readFindingList(unverified, 'unreported'),
-})
-
-/** Bounds the report of another agent. A report without findings counts as none, so that it is no success. */
-export const readDeploymentReport = (value: unknown): DeploymentReport | undefined =>
-  isObject(value) && isObject(value.own)
-    ? {
-        revisions: readRevisions(value.revisions),
-        pending: readList(value.pending).map(readText),
-        own: readFindings(value.own),
-        external: isObject(value.external) ? readFindings(value.external) : undefined,
-        passing: Array.isArray(value.passing) ? value.passing.slice(0, maxPassingDigests).filter(isDigest) : undefined,
-        revisionAge: readAge(value.revisionAge),
-        templateLag: readAge(value.templateLag),
-      }
-    : undefined
 
 /** The entry of the change log for a revision that has started to run. It lists no service, since it changes none. */
 export const revisionChange = (Node: string, { directory, running }: DirectoryRevision): Change => ({

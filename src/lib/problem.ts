@@ -96,7 +96,7 @@ export type ProblemCode = keyof typeof problemSeverities
 export interface ReadPermission {
   readonly resource: 'node' | 'service' | 'key' | 'query' | 'acl' | 'secrets'
   readonly name: string
-  readonly isPrefix?: boolean
+  readonly isPrefix?: boolean | undefined
 }
 
 /** Who may see the subject of a problem. Other callers get `otherwise` as its subject, or do not see the problem. */

@@ -42,7 +42,8 @@ t.test('a report is bounded, and many problems of one kind hide no other kind', 
   )
   t.match(report, { isTruncated: true, problems: [{ code: 'config-error' }, { code: 'disk-full' }] })
   t.ok(JSON.stringify(report).length < 4200)
-  t.strictSame(readProblemReport(JSON.parse(JSON.stringify(report))), report, 'a server accepts all of it')
+  const sent: unknown = JSON.parse(JSON.stringify(report))
+  t.strictSame(readProblemReport(sent), sent, 'a server accepts all of it')
 })
 
 t.test('the errors of one file are one problem, whose age counts from its first report', async t => {

@@ -1,5 +1,5 @@
-import { hasAll, isString } from '../../lib/data/type-checks.js'
-import { isObject } from '../../lib/data/plain-data.js'
+import { isObject, isString } from '../../lib/data/plain-data.js'
+import { accepts } from '../../lib/json/decoders.js'
 import { alias } from '../kinds/alias/schema.js'
 import { docker } from '../kinds/docker/schema.js'
 import { grpc } from '../kinds/grpc/schema.js'
@@ -45,5 +45,7 @@ export const startsProgram = (name: string): boolean => byName.get(name)?.starts
 export function isKindOptions(value: unknown): value is CheckKindOptions {
   if (!isObject(value) || !isString(value.type)) return false
   const kind = byName.get(value.type)
-  return kind !== undefined && hasAll(value, kind.storedOptions)
+  return (
+    kind !== undefined && Object.entries(kind.storedOptions).every(([key, decoder]) => accepts(decoder, value[key]))
+  )
 }

@@ -1,6 +1,6 @@
-import type { TypeCheck } from '../../lib/data/type-checks.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckKeys } from './key.js'
+import type { Decoder } from '../../lib/json/decoders.js'
 
 /** Collects diagnostics for a check in a file. `path` is relative to the check. */
 export interface CheckDiagnostics {
@@ -50,7 +50,7 @@ export interface CheckKind {
   /** Builds the options of a validated check, with defaults. */
   readonly options: (written: WrittenCheck) => { readonly type: string }
   /** Type checks for the options read from disk. Options that fail them come from another version. */
-  readonly storedOptions: Readonly<Record<string, TypeCheck>>
+  readonly storedOptions: Readonly<Record<string, Decoder<unknown>>>
 }
 
 /** A check kind, typed by its options. */
@@ -58,5 +58,5 @@ export interface KindOf<Options extends { readonly type: string }> extends Check
   readonly name: Options['type']
   readonly polled: Options extends PollTiming ? true : false
   readonly options: (written: WrittenCheck) => Options
-  readonly storedOptions: Readonly<Record<Exclude<keyof Options, 'type'>, TypeCheck>>
+  readonly storedOptions: Readonly<Record<Exclude<keyof Options, 'type'>, Decoder<unknown>>>
 }

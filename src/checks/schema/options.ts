@@ -1,5 +1,5 @@
-import { isBoolean, isNumber, isString } from '../../lib/data/type-checks.js'
 import { durationOf } from '../../lib/time/read-duration.js'
+import { boolean, number, string } from '../../lib/json/decoders.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { PollTiming, Tls } from './kind.js'
 
@@ -17,11 +17,11 @@ export function pollTiming(written: WrittenCheck, fallback = defaultTimeout): Po
   }
 }
 
-export const timingValidators = { interval: isNumber, timeout: isNumber }
+export const timingValidators = { interval: number, timeout: number }
 
 export const tlsOptions = (written: WrittenCheck): Tls => ({
   tlsServerName: written.tls_server_name ?? '',
   tlsSkipVerify: written.tls_skip_verify ?? false,
 })
 
-export const tlsValidators = { tlsServerName: isString, tlsSkipVerify: isBoolean }
+export const tlsValidators = { tlsServerName: string, tlsSkipVerify: boolean }

@@ -1,5 +1,4 @@
-import { isObject, type Fields } from '../../lib/data/plain-data.js'
-import { isString } from '../../lib/data/type-checks.js'
+import { isObject, isString, type Fields } from '../../lib/data/plain-data.js'
 import { maskMessage, type SecretMask } from '../../lib/text/secret-values.js'
 import { replaceSpans, type Span } from '../../lib/text/spans.js'
 import type { Path } from '../read/keys.js'

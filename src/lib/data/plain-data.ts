@@ -8,6 +8,10 @@ export type Fields = Readonly<Record<string, unknown>>
 export const isObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
+export const isString = (value: unknown): value is string => typeof value === 'string'
+export const isStringArray = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) && value.every(isString)
+
 /** Returns the value if it is an object, otherwise an empty object. */
 export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {})
 

@@ -1,5 +1,5 @@
 import { mapValues } from '../data/map-values.js'
-import { isObject } from '../data/plain-data.js'
+import { fieldsOf, isObject } from '../data/plain-data.js'
 import { DecodeError, Mismatch, within } from './decode-error.js'
 
 /*
@@ -33,6 +33,17 @@ export function decode<Value>(decoder: Decoder<Value>, value: unknown, toError: 
     return decoder(value)
   } catch (error) {
     throw error instanceof DecodeError ? toError(error) : error
+  }
+}
+
+/** Whether a decoder accepts a value. For a value that is used as it is, with the fields that the decoder ignores. */
+export function accepts(decoder: Decoder<unknown>, value: unknown): boolean {
+  try {
+    decoder(value)
+    return true
+  } catch (error) {
+    if (error instanceof DecodeError) return false
+    throw error
   }
 }
 
@@ -73,6 +84,13 @@ export const oneOf =
     const found = allowed.find(one => one === value)
     if (found !== undefined) return found
     throw new Mismatch(`one of ${allowed.join(', ')}`, value)
+  }
+
+export const guarded =
+  <Value>(expected: string, isValid: (value: unknown) => value is Value): Decoder<Value> =>
+  value => {
+    if (isValid(value)) return value
+    throw new Mismatch(expected, value)
   }
 
 /** Accepts only the results of `decoder` that pass the test. `expected` describes them. */
@@ -154,6 +172,12 @@ export function object<Fields extends FieldDecoders>(fields: Fields): Decoder<De
     return [key, member === undefined ? member : encode(decoder, member)]
   }
   return withEncoder(decodeObject, value => Object.fromEntries(Object.entries(value).map(encodeEntry)))
+}
+
+/** Like {@link object}, but reads any other value as an object without fields. */
+export function objectOrEmpty<Fields extends FieldDecoders>(fields: Fields): Decoder<DecodedObject<Fields>> {
+  const decodeObject = object(fields)
+  return value => decodeObject(fieldsOf(value))
 }
 
 /** A field of an {@link object} that has another key in JSON. It must be the field's outermost decoder. */

@@ -1,7 +1,6 @@
 import { list, number, stringMap, text } from '../../lib/data/field-values.js'
 import { mapValues } from '../../lib/data/map-values.js'
-import { fieldsOf, isObject, objectsOf } from '../../lib/data/plain-data.js'
-import { isStringArray } from '../../lib/data/type-checks.js'
+import { fieldsOf, isObject, isStringArray, objectsOf } from '../../lib/data/plain-data.js'
 import { capitalized } from '../../lib/text/capitalized.js'
 
 /**

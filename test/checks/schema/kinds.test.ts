@@ -3,6 +3,7 @@ import { enterpriseKeys, entryKeys, runKeys } from '../../../src/checks/schema/c
 import { checkKinds, kindsOf } from '../../../src/checks/schema/index.js'
 import { completeCheck } from '../../../src/config/complete/index.js'
 import { validateText } from '../../../src/config/index.js'
+import { accepts } from '../../../src/lib/json/decoders.js'
 
 const tables = [...checkKinds.map(kind => kind.keys), entryKeys, runKeys, enterpriseKeys]
 const rows = tables.flatMap(table => Object.entries(table))
@@ -58,8 +59,8 @@ for (const kind of checkKinds) {
       Object.keys(options).sort(),
       'every option is persisted',
     )
-    for (const [name, accepts] of Object.entries(kind.storedOptions))
-      t.ok(accepts(options[name as keyof typeof options]), `${name} is accepted when it is read again`)
+    for (const [name, decoder] of Object.entries(kind.storedOptions))
+      t.ok(accepts(decoder, options[name as keyof typeof options]), `${name} is accepted when it is read again`)
     const text = JSON.stringify(completeCheck({ name: 'x' }, { checkOutputMaxSize: 4096 }).problems)
     const offered = !kind.polled || kind.variantOf !== undefined || text.includes(` ${kind.targets[0]}`)
     t.ok(offered, 'the error for a check without a kind suggests this kind')

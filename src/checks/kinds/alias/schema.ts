@@ -1,5 +1,5 @@
-import { isString } from '../../../lib/data/type-checks.js'
 import { durationOf } from '../../../lib/time/read-duration.js'
+import { string } from '../../../lib/json/decoders.js'
 import type { KindOf } from '../../schema/kind.js'
 
 export interface AliasOptions {
@@ -37,5 +37,5 @@ export const alias: KindOf<AliasOptions> = {
     )
   },
   options: written => ({ type: 'alias', service: written.alias_service ?? '', node: written.alias_node ?? '' }),
-  storedOptions: { service: isString, node: isString },
+  storedOptions: { service: string, node: string },
 }

@@ -1,5 +1,5 @@
-import { isString, isStringArray } from '../../../lib/data/type-checks.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
+import { list, string } from '../../../lib/json/decoders.js'
 import type { KindOf, PollTiming } from '../../schema/kind.js'
 import { pollTiming, timingValidators } from '../../schema/options.js'
 
@@ -52,5 +52,5 @@ export const docker: KindOf<DockerOptions> = {
     args: written.args ?? noArgs,
     ...pollTiming(written),
   }),
-  storedOptions: { containerId: isString, shell: isString, args: isStringArray, ...timingValidators },
+  storedOptions: { containerId: string, shell: string, args: list(string), ...timingValidators },
 }

@@ -1,7 +1,7 @@
-import { isBoolean, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import { boolean, string } from '../../../lib/json/decoders.js'
 
 export interface GrpcOptions extends PollTiming, Tls {
   readonly type: 'grpc'
@@ -48,7 +48,7 @@ export const grpc: KindOf<GrpcOptions> = {
       ...tlsOptions(written),
     }
   },
-  storedOptions: { address: isString, service: isString, useTls: isBoolean, ...timingValidators, ...tlsValidators },
+  storedOptions: { address: string, service: string, useTls: boolean, ...timingValidators, ...tlsValidators },
 }
 
 /** Splits `host:port/service` at the first slash. The service is '' if there is none. */

@@ -1,7 +1,7 @@
-import { isBoolean, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import { boolean, string } from '../../../lib/json/decoders.js'
 
 export interface H2pingOptions extends PollTiming, Tls {
   readonly type: 'h2ping'
@@ -33,5 +33,5 @@ export const h2ping: KindOf<H2pingOptions> = {
     ...pollTiming(written),
     ...tlsOptions(written),
   }),
-  storedOptions: { address: isString, useTls: isBoolean, ...timingValidators, ...tlsValidators },
+  storedOptions: { address: string, useTls: boolean, ...timingValidators, ...tlsValidators },
 }

@@ -1,10 +1,9 @@
-import { isBoolean, isMapOf, isString, isStringArray } from '../../../lib/data/type-checks.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../../lib/http/http-url.js'
 import { urlHint } from '../../../lib/http/url-hint.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
-import { isObject } from '../../../lib/data/plain-data.js'
+import { anything, boolean, list, map, optional, string } from '../../../lib/json/decoders.js'
 import { expectationsOf, expectKey, type Expectations } from './expect-schema.js'
 
 export interface HttpOptions extends PollTiming, Tls {
@@ -64,12 +63,12 @@ export const http: KindOf<HttpOptions> = {
     ...tlsOptions(written),
   }),
   storedOptions: {
-    url: isString,
-    method: isString,
-    header: isMapOf(isStringArray),
-    body: isString,
-    disableRedirects: isBoolean,
-    expect: value => value === undefined || isObject(value),
+    url: string,
+    method: string,
+    header: map(list(string)),
+    body: string,
+    disableRedirects: boolean,
+    expect: optional(map(anything)),
     ...timingValidators,
     ...tlsValidators,
   },

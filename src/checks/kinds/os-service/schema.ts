@@ -1,6 +1,6 @@
-import { isString } from '../../../lib/data/type-checks.js'
 import type { KindOf, PollTiming } from '../../schema/kind.js'
 import { pollTiming, timingValidators } from '../../schema/options.js'
+import { string } from '../../../lib/json/decoders.js'
 
 export interface OsServiceOptions extends PollTiming {
   readonly type: 'os_service'
@@ -20,5 +20,5 @@ export const osService: KindOf<OsServiceOptions> = {
   },
   polled: true,
   options: written => ({ type: 'os_service', service: written.os_service ?? '', ...pollTiming(written) }),
-  storedOptions: { service: isString, ...timingValidators },
+  storedOptions: { service: string, ...timingValidators },
 }

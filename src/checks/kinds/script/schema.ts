@@ -1,6 +1,6 @@
-import { isStringArray } from '../../../lib/data/type-checks.js'
 import type { KindOf, PollTiming } from '../../schema/kind.js'
 import { pollTiming, timingValidators } from '../../schema/options.js'
+import { list, string } from '../../../lib/json/decoders.js'
 
 export interface ScriptOptions extends PollTiming {
   readonly type: 'script'
@@ -39,5 +39,5 @@ export const script: KindOf<ScriptOptions> = {
   startsProgram: true,
   isSelected: isKeySet => isKeySet('args') && !isKeySet('docker_container_id'),
   options: written => ({ type: 'script', args: written.args ?? noArgs, ...pollTiming(written, scriptTimeout) }),
-  storedOptions: { args: isStringArray, ...timingValidators },
+  storedOptions: { args: list(string), ...timingValidators },
 }

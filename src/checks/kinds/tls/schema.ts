@@ -1,7 +1,7 @@
-import { isBoolean, isNumber, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import { boolean, number, optional, string } from '../../../lib/json/decoders.js'
 
 export interface TlsCheckOptions extends PollTiming, Tls {
   readonly type: 'tls'
@@ -74,11 +74,11 @@ export const tls: KindOf<TlsCheckOptions> = {
     }
   },
   storedOptions: {
-    address: isString,
-    warningDays: isNumber,
-    criticalDays: isNumber,
-    hasDefaultWarning: value => value === undefined || isBoolean(value),
-    hasDefaultCritical: value => value === undefined || isBoolean(value),
+    address: string,
+    warningDays: number,
+    criticalDays: number,
+    hasDefaultWarning: optional(boolean),
+    hasDefaultCritical: optional(boolean),
     ...timingValidators,
     ...tlsValidators,
   },

@@ -1,5 +1,5 @@
-import { isNumber } from '../../../lib/data/type-checks.js'
 import { durationOf } from '../../../lib/time/read-duration.js'
+import { number } from '../../../lib/json/decoders.js'
 import { validateDuration } from '../../schema/validate.js'
 import type { KindOf } from '../../schema/kind.js'
 
@@ -35,5 +35,5 @@ export const ttl: KindOf<TtlOptions> = {
     }
   },
   options: written => ({ type: 'ttl', ttl: durationOf(written.ttl) ?? 0 }),
-  storedOptions: { ttl: isNumber },
+  storedOptions: { ttl: number },
 }

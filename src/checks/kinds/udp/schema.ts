@@ -1,7 +1,7 @@
-import { isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
 import type { KindOf, PollTiming } from '../../schema/kind.js'
 import { pollTiming, timingValidators } from '../../schema/options.js'
+import { string } from '../../../lib/json/decoders.js'
 
 export interface UdpOptions extends PollTiming {
   readonly type: 'udp'
@@ -25,5 +25,5 @@ export const udp: KindOf<UdpOptions> = {
     validateAddress('udp', String(written.udp ?? ''), diagnostics)
   },
   options: written => ({ type: 'udp', address: String(written.udp ?? ''), ...pollTiming(written) }),
-  storedOptions: { address: isString, ...timingValidators },
+  storedOptions: { address: string, ...timingValidators },
 }

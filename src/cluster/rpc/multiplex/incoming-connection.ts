@@ -2,7 +2,6 @@ import type { Socket } from 'node:net'
 import type { Clock } from '../../../lib/async/clock.js'
 import type { FairQuota } from '../../../lib/async/fair-quota.js'
 import { TurnQueue } from '../../../lib/async/turn-queue.js'
-import { isStringArray } from '../../../lib/data/type-checks.js'
 import { errorMessage, MusterError } from '../../../lib/errors.js'
 import type { ServedRequest, ServedResponse } from '../../../lib/http/messages.js'
 import { peerAddress } from '../../../lib/net/listen.js'
@@ -15,6 +14,7 @@ import { frameTypes, maxDataBytes, parseHead, type Frame } from './frames.js'
 import { Stream } from './stream.js'
 import { isValidHead, StreamRequest, StreamResponse, type RequestHead, type ResponseSink } from './stream-messages.js'
 import { InFlight } from '../../../lib/data/in-flight.js'
+import { isStringArray } from '../../../lib/data/plain-data.js'
 
 /** The memory of a waiting request besides its head and body, and the largest body that a handler buffers. */
 const requestBytes = { base: 10 * 1024, maxBody: 16 * 1024 * 1024 }

@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net'
-import { isStringArray } from '../../../lib/data/type-checks.js'
 import { MusterError } from '../../../lib/errors.js'
 import { fixedTimings } from '../../timings.js'
 import { invalidMessage } from '../message-fields.js'
@@ -12,6 +11,7 @@ import { frameTypes, parseHead, type Frame } from './frames.js'
 import { Stream } from './stream.js'
 import { InFlight } from '../../../lib/data/in-flight.js'
 import { TurnQueue } from '../../../lib/async/turn-queue.js'
+import { isStringArray } from '../../../lib/data/plain-data.js'
 
 /** A bulk change can end thousands of blocking queries, or update thousands of views. Other responses overtake them. */
 const perTurn = { blockingResponses: 64, continuousFrames: 32 }

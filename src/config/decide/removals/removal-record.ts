@@ -1,6 +1,5 @@
 import { grouped } from '../../../lib/data/grouped.js'
-import { fieldsOf, tryParseJson } from '../../../lib/data/plain-data.js'
-import { isString } from '../../../lib/data/type-checks.js'
+import { fieldsOf, isString, tryParseJson } from '../../../lib/data/plain-data.js'
 import type { ConfigContent } from '../../read/content.js'
 import { pastEvent } from '../deployment.js'
 import { entryKey } from './declared-entries.js'

@@ -1,7 +1,6 @@
 import { join } from 'node:path'
-import { isString, isStringArray } from '../../../../lib/data/type-checks.js'
 import { removeFileSync, replaceFileSync } from '../../../../lib/fs/durable-files.js'
-import { isObject, type Fields } from '../../../../lib/data/plain-data.js'
+import { isObject, isString, isStringArray, type Fields } from '../../../../lib/data/plain-data.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import type { KnownPeer } from '../types.js'
 
