@@ -50,7 +50,13 @@ const linked = (fields: Fields): Fields =>
     })),
   })
 
-const withId = (id: string, { content }: ImportItem): Fields => ({ ...content, ID: id })
+/** Creates an object of a kind that has IDs, or replaces the one that has its name. */
+const writeById =
+  (path: string): ImportKind['write'] =>
+  async (client, { content }, existing) => {
+    if (existing === undefined) await client.put(path, {}, content)
+    else await client.put(`${path}/${existing.id}`, {}, { ...content, ID: existing.id })
+  }
 
 function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined {
   try {
@@ -83,10 +89,7 @@ const policies: ImportKind = {
     }
     return items
   },
-  write: async (client, desired, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/policy', {}, desired.content)
-    else await client.put(`/v1/acl/policy/${existing.id}`, {}, withId(existing.id, desired))
-  },
+  write: writeById('/v1/acl/policy'),
 }
 
 const roles: ImportKind = {
@@ -98,10 +101,7 @@ const roles: ImportKind = {
       id: text(role.ID),
       content: linked(without(role, 'ID')),
     })),
-  write: async (client, desired, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/role', {}, desired.content)
-    else await client.put(`/v1/acl/role/${existing.id}`, {}, withId(existing.id, desired))
-  },
+  write: writeById('/v1/acl/role'),
 }
 
 const authMethods: ImportKind = {
@@ -133,10 +133,7 @@ const bindingRules: ImportKind = {
       id: text(rule.ID),
       content: contentOf({ ...without(rule, 'ID'), BindVars: { Name: nameVariable(rule.BindVars) } }),
     })),
-  write: async (client, desired, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/binding-rule', {}, desired.content)
-    else await client.put(`/v1/acl/binding-rule/${existing.id}`, {}, withId(existing.id, desired))
-  },
+  write: writeById('/v1/acl/binding-rule'),
 }
 
 /** Returns why a token cannot be imported, or undefined if it can. */

@@ -1,5 +1,7 @@
 import { jsonOf } from '../../api-client/response.js'
 import type { AgentClient, ApiQuery } from '../../api-client/types.js'
+import { mapConcurrently } from '../../lib/async/map-concurrently.js'
+import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
 import { kvPairs, kvWrite, type KvPair } from '../../api-client/kv.js'
 
@@ -23,21 +25,23 @@ export async function keyNames(client: AgentClient, query: ApiQuery): Promise<re
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function* compareKeys(from: AgentClient, to: AgentClient): AsyncGenerator<KeyDifference> {
-  const names = await keyNames(from, { separator: '/' })
-  const folders = names.filter(name => name.endsWith('/'))
-  for (const folder of folders) yield difference(await pairsAt(from, folder), await pairsAt(to, folder))
-  const single = names.filter(name => !name.endsWith('/'))
-  for (let at = 0; at < single.length; at += concurrency) {
-    const batch = single.slice(at, at + concurrency)
-    const both = await Promise.all(
-      [from, to].map(async side => (await Promise.all(batch.map(name => pairsAt(side, name)))).flat()),
-    )
-    yield difference(both[0] ?? [], both[1] ?? [])
-  }
+  for (const batch of await keyBatches(from))
+    yield difference(...(await Promise.all([pairsOf(from, batch), pairsOf(to, batch)])))
 }
 
+/** Returns the names in groups that can be read at once: each top-level folder by itself, and then the other keys. */
+export async function keyBatches(client: AgentClient): Promise<readonly (readonly string[])[]> {
+  const names = await keyNames(client, { separator: '/' })
+  const folders = names.filter(name => name.endsWith('/'))
+  const single = names.filter(name => !name.endsWith('/'))
+  return [...chunks(folders, 1), ...chunks(single, concurrency)]
+}
+
+export const pairsOf = async (client: AgentClient, batch: readonly string[]): Promise<readonly KvPair[]> =>
+  (await Promise.all(batch.map(name => pairsAt(client, name)))).flat()
+
 /** Reads a key or a folder. Since 1.22, Consul rejects a path with a name such as `a%20b`, but lists such a key. */
-export async function pairsAt(client: AgentClient, name: string): Promise<readonly KvPair[]> {
+async function pairsAt(client: AgentClient, name: string): Promise<readonly KvPair[]> {
   const isFolder = name.endsWith('/')
   try {
     return await kvPairs(client, name, isFolder ? { recurse: '' } : {})
@@ -60,7 +64,7 @@ function difference(desired: readonly KvPair[], present: readonly KvPair[]): Key
 }
 
 /** Number of keys read or written concurrently. */
-export const concurrency = 32
+const concurrency = 32
 
 /**
  * Writes keys with their flags concurrently.
@@ -71,15 +75,9 @@ export async function writeKeys(
   pairs: readonly KvPair[],
   onError: (key: string, error: unknown) => void,
 ): Promise<void> {
-  const pending = [...pairs].reverse()
-  const work = async (): Promise<void> => {
-    for (let pair = pending.pop(); pair !== undefined; pair = pending.pop()) {
-      try {
-        await kvWrite(to, 'PUT', pair.key, { flags: String(pair.flags) }, pair.value)
-      } catch (error) {
-        onError(pair.key, error)
-      }
-    }
-  }
-  await Promise.all(Array.from({ length: concurrency }, work))
+  await mapConcurrently(pairs, concurrency, ({ key, flags, value }) =>
+    kvWrite(to, 'PUT', key, { flags: String(flags) }, value).catch((error: unknown) => {
+      onError(key, error)
+    }),
+  )
 }

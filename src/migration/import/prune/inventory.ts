@@ -3,7 +3,6 @@
 import { successful } from '../../../api-client/response.js'
 import type { AgentClient } from '../../../api-client/types.js'
 import { isExportedCopy } from '../../index.js'
-import { chunks } from '../../../lib/data/chunks.js'
 import { text } from '../../../lib/data/field-values.js'
 import { grouped } from '../../../lib/data/grouped.js'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
@@ -13,7 +12,7 @@ import { readOrigins } from '../../../api-client/origins.js'
 import { kvWrite, type KvPair } from '../../../api-client/kv.js'
 import { bindingRuleName, isBuiltin } from '../acl.js'
 import { isMesh, isUnnamed, nodes, partName, queries, querySkipReason } from '../catalog.js'
-import { concurrency, keyNames, pairsAt } from '../keys.js'
+import { keyBatches, pairsOf } from '../keys.js'
 import { referenceOf, type ListedObject, type SourceObject } from './types.js'
 
 /** A stale read could lack an object that exists. */
@@ -149,13 +148,9 @@ const listedKey = ({ key, createIndex, modifyIndex, session }: KvPair, origin: s
 /** Reads one top-level folder at a time, and retains no values, to limit memory use. */
 async function listKeys(client: AgentClient): Promise<readonly ListedObject[]> {
   const origins = await readOrigins(client, 'key', {})
-  const names = await keyNames(client, { separator: '/' })
-  const folders = names.filter(name => name.endsWith('/'))
-  const single = names.filter(name => !name.endsWith('/'))
   const found: ListedObject[] = []
-  for (const batch of [...chunks(folders, 1), ...chunks(single, concurrency)])
-    for (const pair of (await Promise.all(batch.map(name => pairsAt(client, name)))).flat())
-      found.push(listedKey(pair, origins.get(pair.key)))
+  for (const batch of await keyBatches(client))
+    for (const pair of await pairsOf(client, batch)) found.push(listedKey(pair, origins.get(pair.key)))
   return found
 }
 
