@@ -23,3 +23,7 @@ export function successful(response: AgentResponse): AgentResponse {
 
 /** Parses the body, and trusts the agent that it has this type. @throws as {@link successful} */
 export const jsonOf = <Body>(response: AgentResponse): Body => JSON.parse(successful(response).body) as Body
+
+/** Returns the warning that muster has added to a response. */
+export const warningOf = ({ headers }: Pick<AgentResponse, 'headers'>): string | undefined =>
+  headers['x-muster-warning']?.toString()

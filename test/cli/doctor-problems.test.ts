@@ -7,7 +7,7 @@ void t.test('doctor lists denied syncs one by one, unless the agent is not enrol
   const remediesFor = async (...codes: string[]) => {
     const body = codes.map(Code => ({ Code, Severity: 'error', Subject: '', Cause: '', Remedy: Code }))
     const { port } = await startApiStub(t, { 'GET /v1/agent/problems': { body } })
-    return (await examineProblems({ client: clientOf(port), isReachable: true })).map(({ remedy }) => remedy)
+    return (await examineProblems(clientOf(port))).map(({ remedy }) => remedy)
   }
   const denials = ['sync-denied', 'sync-denied', 'sync-node-denied']
   t.strictSame(await remediesFor(...denials), denials)
@@ -20,7 +20,7 @@ void t.test('doctor reports the disk of an agent that cannot write its local cre
     'GET /v1/agent/problems': { status: 403, body: 'Permission denied' },
     'GET /v1/agent/local-credential': { body: { File: '/data/credential', Proofs: [], WriteError: 'ENOSPC' } },
   })
-  const results = await examineProblems({ client: clientOf(port), isReachable: true })
+  const results = await examineProblems(clientOf(port))
   t.match(
     results.find(({ topic }) => topic === 'disk'),
     { state: 'bad', message: 'the agent cannot write /data/credential: ENOSPC' },

@@ -11,7 +11,7 @@ void t.test('doctor advises muster remove only with a quorum, and peers.json onl
   ] as const) {
     const body = { Servers: { FailureTolerance, Unhealthy: statuses.map(Status => ({ Status })) } }
     const { port } = await startApiStub(t, { 'GET /v1/status/fleet': { body } })
-    const [finding] = await examineServers({ client: clientOf(port), isReachable: true })
+    const [finding] = await examineServers(clientOf(port))
     t.equal(finding?.remedy?.match(/muster remove|create the directory raft|peers\.json|no-leader/g)?.join(), advice)
   }
 })

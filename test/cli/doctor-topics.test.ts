@@ -20,6 +20,6 @@ t.test('doctor lists each problem under a topic that names what is affected', as
   }
   const body = Object.keys(topics).map(Code => ({ Code, Severity: 'error', Subject: '', Cause: '', Remedy: '' }))
   const { port } = await startApiStub(t, { 'GET /v1/agent/problems': { body } })
-  const findings = await examineProblems({ client: clientOf(port), isReachable: true })
+  const findings = await examineProblems(clientOf(port))
   t.strictSame(Object.fromEntries(findings.map(({ code, topic }) => [code, topic])), topics)
 })

@@ -3,7 +3,6 @@ import { unexpected } from '../../api-client/response.js'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import type { LinksJson, PolicyJson, TokenJson } from '../../model/api/acl.js'
-import type { AgentSelfJson } from '../../model/api/agent.js'
 import type { ApiClient } from '../api/client.js'
 import { withAddedLinks } from './added-links.js'
 import { putObject } from './api.js'
@@ -27,14 +26,6 @@ export interface PreviousTokens {
 }
 
 type PolicySpec = Pick<PolicyJson, 'Name' | 'Description' | 'Rules' | 'Datacenters'>
-
-/** The node name and datacenter of the agent that `client` is connected to. */
-export async function agentIdentity(
-  client: ApiClient,
-): Promise<{ readonly node: string; readonly datacenter: string }> {
-  const { Config } = await client.get<AgentSelfJson>('/v1/agent/self')
-  return { node: Config.NodeName, datacenter: Config.Datacenter }
-}
 
 /** Returns the tokens that a node needs, after creating the policies that they link to. */
 export async function prepareAgentTokens(

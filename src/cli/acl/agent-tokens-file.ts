@@ -1,12 +1,7 @@
 import type { TokenJson } from '../../model/api/acl.js'
+import { agentIdentity } from '../api/agent-self.js'
 import type { ApiClient } from '../api/client.js'
-import {
-  addedLine,
-  agentIdentity,
-  createAgentToken,
-  prepareAgentTokens,
-  type AgentTokenSpec,
-} from './agent-token-specs.js'
+import { addedLine, createAgentToken, prepareAgentTokens, type AgentTokenSpec } from './agent-token-specs.js'
 import { deleteObject, putObject } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'

@@ -1,15 +1,10 @@
-import { unexpected } from '../../api-client/response.js'
+import { unexpected, warningOf } from '../../api-client/response.js'
 import { errorMessage } from '../../lib/errors.js'
 import { filesPolicy } from '../../model/acl/agent-token-names.js'
 import type { TokenJson } from '../../model/api/acl.js'
+import { agentIdentity } from '../api/agent-self.js'
 import type { ApiClient } from '../api/client.js'
-import {
-  addedLine,
-  agentIdentity,
-  createAgentToken,
-  prepareAgentTokens,
-  type AgentTokenSpec,
-} from './agent-token-specs.js'
+import { addedLine, createAgentToken, prepareAgentTokens, type AgentTokenSpec } from './agent-token-specs.js'
 import { inheritance, previousTokens } from './previous-agent-tokens.js'
 
 /** Output lines for each token, and whether the agent got all its tokens and the replaced ones were deleted. */
@@ -74,9 +69,7 @@ interface ProvisionResult {
  * @returns the agent's warning, if any; for example, token persistence may be disabled
  */
 export async function setAgentToken(client: ApiClient, kind: string, secret: string): Promise<string | undefined> {
-  const { headers } = await client.put(`/v1/agent/token/${kind}`, secret === '' ? {} : { keep: '' }, { Token: secret })
-  const warning = headers['x-muster-warning']
-  return typeof warning === 'string' ? warning : undefined
+  return warningOf(await client.put(`/v1/agent/token/${kind}`, secret === '' ? {} : { keep: '' }, { Token: secret }))
 }
 
 async function provisionToken(client: ApiClient, spec: AgentTokenSpec, token: TokenJson): Promise<ProvisionResult> {

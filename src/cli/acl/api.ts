@@ -1,5 +1,6 @@
-import { jsonOf, successful } from '../../api-client/response.js'
+import { jsonOf, successful, warningOf } from '../../api-client/response.js'
 import type { ApiQuery } from '../../api-client/types.js'
+import type { Fields } from '../../lib/data/plain-data.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { isUuid } from '../../lib/text/uuid.js'
@@ -31,15 +32,12 @@ export async function resolveId(client: ApiClient, kind: KindWithId, prefix: str
   if (kind === 'token' && prefix === 'anonymous') return anonymousAccessor
   const { label, list, id } = kinds[kind]
   const errorPrefix = `Error determining ${kind === 'rule' ? 'binding rule' : label} ID`
-  let all: readonly Readonly<Record<string, unknown>>[]
-  try {
-    all = await client.get<readonly Readonly<Record<string, unknown>>[]>(`/v1/acl/${list}`)
-  } catch (error) {
+  const all = await client.get<readonly Fields[]>(`/v1/acl/${list}`).catch((error: unknown) => {
     throw aclCommandError(
       `${errorPrefix}: ${errorMessage(error)}`,
       error instanceof MusterError ? error.hint : undefined,
     )
-  }
+  })
   const ids = all.map(one => String(one[id])).filter(one => one.toLowerCase().startsWith(prefix.toLowerCase()))
   const [found, another] = ids
   if (found === undefined)
@@ -96,11 +94,15 @@ export const putObject = async <Created>(client: ApiClient, path: string, body: 
  * @throws MusterError CLI_ANSWER
  */
 export async function putPolicy(client: ApiClient, io: Io, path: string, policy: unknown): Promise<PolicyJson> {
-  const { headers, body } = await client.put(path, {}, policy)
-  const warning = headers['x-muster-warning']
-  if (typeof warning === 'string') io.err(`Warning: ${warning}\n`)
-  return JSON.parse(body) as PolicyJson
+  const response = await client.put(path, {}, policy)
+  const warning = warningOf(response)
+  if (warning !== undefined) io.err(`Warning: ${warning}\n`)
+  return jsonOf(response)
 }
+
+/** Returns the rules of a legacy token in the current syntax. @throws MusterError CLI_ANSWER */
+export const translatedRules = async (client: ApiClient, accessor: string): Promise<string> =>
+  successful(await client.request('GET', `/v1/acl/rules/translate/${accessor}`)).body
 
 /** DELETEs an object. @throws MusterError CLI_ANSWER */
 export async function deleteObject(client: ApiClient, path: string): Promise<void> {

@@ -1,62 +1,56 @@
 import { flagIsSet, type ParsedFlags, type FlagSpec } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
-import type { AclObjectJson, LinksJson, TemplateVariablesJson } from '../../model/api/acl.js'
-import { printJson, wantsJson } from '../output/format.js'
+import type {
+  AclObjectJson,
+  LinksJson,
+  TemplateVariablesJson,
+  LinkJson,
+  ServiceIdentityJson,
+} from '../../model/api/acl.js'
+import { printJson, wantsJson, asLines } from '../output/format.js'
 import type { Io } from '../output/io.js'
 
 export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show indexes and hashes too' }
 
-/** Formats name-value pairs, one per line, with the values aligned. */
-export const lines = (width: number, pairs: readonly (readonly [name: string, value: string])[]): readonly string[] =>
-  pairs.map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}`)
+export type Pair = readonly [name: string, value: string | undefined]
+
+/** Formats name-value pairs, one per line, with the values aligned. A pair without a value is omitted. */
+export const lines = (width: number, pairs: readonly Pair[]): readonly string[] =>
+  pairs.flatMap(([name, value]) => (value === undefined ? [] : `${`${name}:`.padEnd(width)}${printable(value)}`))
 
 /** Returns the file that declares an object, if any, and the fields that `-meta` adds. */
-export const metaPairs = (
+export function metaPairs(
   { Origin, Hash, CreateIndex, ModifyIndex }: AclObjectJson,
   withMeta: boolean,
-): readonly (readonly [string, string])[] => [
-  ...(Origin === undefined ? [] : [['Origin', Origin] as const]),
-  ...(Hash === undefined || !withMeta ? [] : [['Hash', Buffer.from(Hash, 'base64').toString('hex')] as const]),
-  ...(withMeta
-    ? ([
-        ['Create Index', String(CreateIndex)],
-        ['Modify Index', String(ModifyIndex)],
-      ] as const)
-    : []),
-]
+): readonly Pair[] {
+  if (!withMeta) return [['Origin', Origin]]
+  return [
+    ['Origin', Origin],
+    ['Hash', Hash && Buffer.from(Hash, 'base64').toString('hex')],
+    ['Create Index', String(CreateIndex)],
+    ['Modify Index', String(ModifyIndex)],
+  ]
+}
 
 /** Formats linked policies, roles and identities. Empty sections are omitted. */
 export const linkLines = (links: LinksJson): readonly string[] => [
-  ...titled(
-    'Policies',
-    (links.Policies ?? []).map(({ ID, Name }) => `${ID ?? ''} - ${Name ?? ''}`),
-  ),
-  ...titled(
-    'Roles',
-    (links.Roles ?? []).map(({ ID, Name }) => `${ID ?? ''} - ${Name ?? ''}`),
-  ),
-  ...titled(
-    'Service Identities',
-    (links.ServiceIdentities ?? []).map(one => `${one.ServiceName} (Datacenters: ${datacenterList(one.Datacenters)})`),
-  ),
-  ...titled(
-    'Node Identities',
-    (links.NodeIdentities ?? []).map(one => `${one.NodeName} (Datacenter: ${one.Datacenter})`),
-  ),
-  ...titled(
-    'Templated Policies',
-    (links.TemplatedPolicies ?? []).map(one => {
-      const name = variableName(one.TemplateVariables) ?? ''
-      return `${one.TemplateName}${name === '' ? '' : ` (Name: ${name})`} (Datacenters: ${datacenterList(one.Datacenters)})`
-    }),
-  ),
+  ...titled('Policies', links.Policies, linkText),
+  ...titled('Roles', links.Roles, linkText),
+  ...titled('Service Identities', links.ServiceIdentities, one => withDatacenters(one.ServiceName, one)),
+  ...titled('Node Identities', links.NodeIdentities, one => `${one.NodeName} (Datacenter: ${one.Datacenter})`),
+  ...titled('Templated Policies', links.TemplatedPolicies, one => {
+    const name = variableName(one.TemplateVariables) ?? ''
+    return withDatacenters(`${one.TemplateName}${name === '' ? '' : ` (Name: ${name})`}`, one)
+  }),
 ]
 
-const datacenterList = (datacenters: readonly string[] | undefined): string =>
-  datacenters === undefined || datacenters.length === 0 ? 'all' : datacenters.join(', ')
+const linkText = ({ ID, Name }: LinkJson): string => `${ID ?? ''} - ${Name ?? ''}`
 
-const titled = (title: string, items: readonly string[]): readonly string[] =>
-  items.length === 0 ? [] : [`${title}:`, ...items.map(printable).map(indented)]
+const withDatacenters = (text: string, { Datacenters = [] }: Pick<ServiceIdentityJson, 'Datacenters'>): string =>
+  `${text} (Datacenters: ${Datacenters.length === 0 ? 'all' : Datacenters.join(', ')})`
+
+const titled = <Item>(title: string, items: readonly Item[] | null | undefined, format: (item: Item) => string) =>
+  items?.length ? [`${title}:`, ...items.map(format).map(printable).map(indented)] : []
 
 export const indented = (line: string): string => `   ${line}`
 
@@ -81,15 +75,7 @@ export function printObjects<Item extends object>(
     return
   }
   const all: readonly Item[] = Array.isArray(objects) ? objects : [objects as Item]
-  io.out(
-    all
-      .map(one =>
-        format(one, flagIsSet(flags, 'meta'))
-          .map(line => `${line}\n`)
-          .join(''),
-      )
-      .join(separator),
-  )
+  io.out(all.map(one => asLines(format(one, flagIsSet(flags, 'meta')))).join(separator))
 }
 
 function indexesFirst(item: object): object {

@@ -8,7 +8,16 @@ import type {
 } from '../../model/api/acl.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
-import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime, variableName } from './format-fields.js'
+import {
+  indented,
+  lines,
+  linkLines,
+  metaPairs,
+  printObjects,
+  formatGoTime,
+  variableName,
+  type Pair,
+} from './format-fields.js'
 
 /*
  * Formats ACL objects as lines of text. The `xxxEntry` functions format list entries.
@@ -21,12 +30,12 @@ export const tokenLines = (token: TokenJson, withMeta: boolean): readonly string
     ['SecretID', token.SecretID],
     ['Description', token.Description],
     ['Local', String(token.Local)],
-    ...(token.BoundNode === undefined ? [] : [['Bound Node', token.BoundNode] as const]),
-    ...(token.BoundDatacenter === undefined ? [] : [['Bound Datacenter', token.BoundDatacenter] as const]),
-    ...(token.AuthMethod === undefined ? [] : [['Auth Method', token.AuthMethod] as const]),
+    ['Bound Node', token.BoundNode],
+    ['Bound Datacenter', token.BoundDatacenter],
+    ['Auth Method', token.AuthMethod],
     ['Create Time', formatGoTime(token.CreateTime)],
-    ...(token.ExpirationTime === undefined ? [] : [['Expiration Time', formatGoTime(token.ExpirationTime)] as const]),
-    ...(token.Legacy === undefined ? [] : [['Legacy', String(token.Legacy)] as const]),
+    ['Expiration Time', token.ExpirationTime && formatGoTime(token.ExpirationTime)],
+    ['Legacy', token.Legacy?.toString()],
     ...metaPairs(token, withMeta),
   ]),
   ...linkLines(token),
@@ -36,14 +45,14 @@ export const tokenLines = (token: TokenJson, withMeta: boolean): readonly string
 export const tokenEntry = (token: TokenJson, withMeta: boolean): readonly string[] =>
   tokenLines({ ...token, Legacy: token.Legacy ?? false }, withMeta)
 
+const policyPairs = (policy: PolicyJson, withMeta: boolean): readonly Pair[] => [
+  ['Description', policy.Description],
+  ['Datacenters', (policy.Datacenters ?? []).join(', ')],
+  ...metaPairs(policy, withMeta),
+]
+
 const policyLines = (policy: PolicyJson, withMeta: boolean): readonly string[] => [
-  ...lines(14, [
-    ['ID', policy.ID],
-    ['Name', policy.Name],
-    ['Description', policy.Description],
-    ['Datacenters', (policy.Datacenters ?? []).join(', ')],
-    ...metaPairs(policy, withMeta),
-  ]),
+  ...lines(14, [['ID', policy.ID], ['Name', policy.Name], ...policyPairs(policy, withMeta)]),
   'Rules:',
   policy.Rules,
 ]
@@ -58,12 +67,7 @@ export const printPolicy = (io: Io, flags: ParsedFlags, policy: PolicyJson): voi
 
 export const policyEntry = (policy: PolicyJson, withMeta: boolean): readonly string[] => [
   `${policy.Name}:`,
-  ...lines(14, [
-    ['ID', policy.ID],
-    ['Description', policy.Description],
-    ['Datacenters', (policy.Datacenters ?? []).join(', ')],
-    ...metaPairs(policy, withMeta),
-  ]).map(indented),
+  ...lines(14, [['ID', policy.ID], ...policyPairs(policy, withMeta)]).map(indented),
 ]
 
 export const roleLines = (role: RoleJson, withMeta: boolean): readonly string[] => [
@@ -83,10 +87,10 @@ export const authMethodLines = (method: AuthMethodJson, withMeta: boolean): read
   ...lines(15, [
     ['Name', method.Name],
     ['Type', method.Type],
-    ...optionalPair('DisplayName', method.DisplayName),
+    ['DisplayName', method.DisplayName || undefined],
     ['Description', method.Description ?? ''],
-    ...optionalPair('MaxTokenTTL', method.MaxTokenTTL),
-    ...optionalPair('TokenLocality', method.TokenLocality),
+    ['MaxTokenTTL', method.MaxTokenTTL || undefined],
+    ['TokenLocality', method.TokenLocality || undefined],
     ...metaPairs(method, withMeta),
   ]),
   'Config:',
@@ -97,21 +101,18 @@ export const authMethodEntry = (method: AuthMethodJson, withMeta: boolean): read
   `${method.Name}:`,
   ...lines(15, [
     ['Type', method.Type],
-    ...optionalPair('DisplayName', method.DisplayName),
+    ['DisplayName', method.DisplayName || undefined],
     ['Description', method.Description ?? ''],
     ...metaPairs(method, withMeta),
   ]).map(indented),
 ]
 
-const optionalPair = (name: string, value: string | undefined): readonly (readonly [string, string])[] =>
-  value === undefined || value === '' ? [] : [[name, value]]
-
-const rulePairs = (rule: BindingRuleJson, withMeta: boolean): readonly (readonly [string, string])[] => [
+const rulePairs = (rule: BindingRuleJson, withMeta: boolean): readonly Pair[] => [
   ['AuthMethod', rule.AuthMethod],
   ['Description', rule.Description],
   ['BindType', rule.BindType],
   ['BindName', rule.BindName],
-  ...optionalPair('BindVars', rule.BindVars && `Name=${variableName(rule.BindVars) ?? ''}`),
+  ['BindVars', rule.BindVars && `Name=${variableName(rule.BindVars) ?? ''}`],
   ['Selector', rule.Selector],
   ...metaPairs(rule, withMeta),
 ]

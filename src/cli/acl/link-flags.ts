@@ -1,4 +1,10 @@
-import type { LinkJson, ServiceIdentityJson, NodeIdentityJson, TemplatedPolicyJson } from '../../model/api/acl.js'
+import type {
+  LinkJson,
+  ServiceIdentityJson,
+  NodeIdentityJson,
+  TemplatedPolicyJson,
+  LinksJson,
+} from '../../model/api/acl.js'
 import { readNodeIdentity, readServiceIdentity } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
@@ -12,13 +18,7 @@ import { resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
 
 /** Policies, roles and identities specified by flags. */
-export interface FlagLinks {
-  readonly Policies: readonly LinkJson[]
-  readonly Roles: readonly LinkJson[]
-  readonly ServiceIdentities: readonly ServiceIdentityJson[]
-  readonly NodeIdentities: readonly NodeIdentityJson[]
-  readonly TemplatedPolicies: readonly TemplatedPolicyJson[]
-}
+export type FlagLinks = { readonly [List in keyof LinksJson]-?: NonNullable<LinksJson[List]> }
 
 /** The keys of {@link FlagLinks}. */
 export const linkLists = [

@@ -2,7 +2,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type FlagSpec } from '../../lib/process/flags.js'
 import type { PolicyJson } from '../../model/api/acl.js'
 import { readDataText } from '../input/data-argument.js'
-import { accessorOf, idFromFlags, putPolicy, resolveId } from './api.js'
+import { accessorOf, idFromFlags, putPolicy, resolveId, translatedRules } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import { boolFlag, idFlag, nameFlag, noMergeFlag, stringFlag } from './flags.js'
 import { policyEntry, printPolicy } from './format-objects.js'
@@ -110,9 +110,7 @@ async function rulesOf({ client, flags, io }: CommandContext): Promise<string> {
     const accessor = flagIsSet(flags, 'token-secret')
       ? await accessorOf(client, token)
       : await resolveId(client, 'token', token)
-    const response = await client.request('GET', `/v1/acl/rules/translate/${accessor}`)
-    if (response.status === 200) return response.body
-    throw aclCommandError(`Unexpected response code: ${response.status} (${response.body.trim()})`)
+    return await translatedRules(client, accessor)
   } catch (error) {
     throw aclCommandError(`Error getting rules of the token: ${errorMessage(error)}`)
   }

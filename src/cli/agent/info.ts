@@ -3,7 +3,7 @@ import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { formatFlag, printJson, wantsJson, asLines } from '../output/format.js'
 
 export const command: CliCommand = {
   usage: 'info [options]',
@@ -19,11 +19,8 @@ export const command: CliCommand = {
       return 0
     }
     for (const [section, values] of sorted(Stats)) {
-      io.out(
-        `${printable(section)}:\n${sorted(values)
-          .map(([key, value]) => `\t${printable(key)} = ${printable(value)}\n`)
-          .join('')}`,
-      )
+      const lines = sorted(values).map(([key, value]) => `\t${printable(key)} = ${printable(value)}`)
+      io.out(asLines([`${printable(section)}:`, ...lines]))
     }
     return 0
   },

@@ -26,14 +26,7 @@ export const command: CliCommand = {
       logjson: flagIsSet(flags, 'log-json') ? 'true' : undefined,
     }
     try {
-      await client.stream(
-        '/v1/agent/monitor',
-        query,
-        text => {
-          io.out(text)
-        },
-        io.interrupted,
-      )
+      await client.stream('/v1/agent/monitor', query, io.out, io.interrupted)
     } catch (error) {
       if (io.interrupted.aborted) return 0
       throw error

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { isLoopback } from '../../lib/net/listen.js'
 import type { MemberJson } from '../../model/api/agent.js'
-import { agentListeners } from '../api/agent-listeners.js'
+import { tryReadSelf } from '../api/agent-self.js'
 import type { ApiClient } from '../api/client.js'
 import { isLocalAgent } from '../api/is-local-agent.js'
 import type { Io } from '../output/io.js'
@@ -37,7 +37,7 @@ export async function stopAgent(
 
 /** Returns the agent's cluster address, unless a connection from here to that address would reach another process. */
 async function clusterListener(client: ApiClient): Promise<MemberJson | null | undefined> {
-  const { Config, Member } = await agentListeners(client)
+  const { Config, Member } = await tryReadSelf(client)
   const isOtherLoopback = isLoopback(Member?.Addr ?? '') && !(await isLocalAgent(client))
   return Config?.HasClusterPort === false || isOtherLoopback ? undefined : Member
 }

@@ -1,17 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
-import type { AgentSelfJson } from '../../model/api/agent.js'
 import { previousRelease } from '../../version.js'
+import { tryReadSelf } from './agent-self.js'
 import type { ApiClient } from './client.js'
 
 /** Returns the version of a Consul agent, or undefined for a muster agent or one that reports no version. */
 export async function consulVersion(client: ApiClient): Promise<string | undefined> {
-  try {
-    const { Config } = await client.get<Partial<AgentSelfJson>>('/v1/agent/self')
-    return Config?.MusterVersion === undefined ? Config?.Version : undefined
-  } catch (error) {
-    if (error instanceof MusterError || error instanceof SyntaxError) return undefined
-    throw error
-  }
+  const { Config } = await tryReadSelf(client)
+  return Config?.MusterVersion === undefined ? Config?.Version : undefined
 }
 
 /** Returns the error for an agent that lacks what a command needs, because it is Consul or an earlier release. */

@@ -5,19 +5,7 @@ import type { Io } from '../output/io.js'
 import { findSettings } from './find-settings.js'
 
 /** The keys of a settings file (`.musterrc`, `.musterrc.json`, `.musterrc.yaml`, or `muster` in package.json). */
-export interface FileSettings {
-  readonly address?: string
-  readonly token?: string
-  readonly tokenFile?: string
-  readonly datacenter?: string
-  readonly caFile?: string
-  readonly caPath?: string
-  readonly clientCert?: string
-  readonly clientKey?: string
-  readonly tlsServerName?: string
-}
-
-const fileKeys: readonly (keyof FileSettings)[] = [
+const fileKeys = [
   'address',
   'token',
   'tokenFile',
@@ -27,7 +15,9 @@ const fileKeys: readonly (keyof FileSettings)[] = [
   'clientCert',
   'clientKey',
   'tlsServerName',
-]
+] as const
+
+export type FileSettings = Readonly<Partial<Record<(typeof fileKeys)[number], string>>>
 
 /**
  * Reads the first settings file found from the working directory upward, then in the user's configuration directory.
@@ -46,7 +36,7 @@ export async function readSettingsFile(io: Io): Promise<FileSettings> {
   if (typeof settings !== 'object' || settings === null)
     throw new MusterError('CLI_SETTINGS', `${file}: an object with settings was expected`)
   for (const [key, value] of Object.entries(settings)) {
-    if (!fileKeys.includes(key as keyof FileSettings)) {
+    if (!fileKeys.some(known => known === key)) {
       const near = nearest(key, fileKeys)
       throw new MusterError('CLI_SETTINGS', `${file}: unknown setting "${key}"`, {
         hint: near === undefined ? `known: ${fileKeys.join(', ')}` : didYouMean(near),

@@ -4,9 +4,9 @@ import { isJoinString } from '../../model/acl/join-string.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { waitTime } from '../input/flag-values.js'
 import { errorLines } from '../output/error-lines.js'
 import { readDataText } from '../input/data-argument.js'
-import { waitTime } from '../input/wait-flag.js'
 import { enroll } from './enroll.js'
 
 const isTokenArgument = (text: string): boolean => text === '-' || text.startsWith('@') || isJoinString(text)

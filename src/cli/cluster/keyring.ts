@@ -1,4 +1,4 @@
-import { successful } from '../../api-client/response.js'
+import { successful, warningOf } from '../../api-client/response.js'
 import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
@@ -73,8 +73,8 @@ export const command: CliCommand = {
     io.out(`==> ${text}\n`)
     const body = JSON.stringify({ Key: flagValue(flags, name) })
     const response = successful(await client.request(method, '/v1/operator/keyring', query, body))
-    const warning = response.headers['x-muster-warning']
-    if (typeof warning === 'string') io.err(`Warning: ${printable(warning)}.\n`)
+    const warning = warningOf(response)
+    if (warning !== undefined) io.err(`Warning: ${printable(warning)}.\n`)
     if (name !== 'install') io.err(await rotatedJoinTokens(client))
     return 0
   },

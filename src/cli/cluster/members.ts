@@ -1,4 +1,6 @@
+import { warningOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
+import { hostPort } from '../../lib/net/host-port.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { addTo } from '../../lib/data/grouped.js'
 import type { MemberJson } from '../../model/api/agent.js'
@@ -55,8 +57,8 @@ export const command: CliCommand = {
       ...(wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' }),
       filter: flagValue(flags, 'filter'),
     })
-    const warning = headers['x-muster-warning']
-    if (typeof warning === 'string') io.err(`Warning: ${warning}\n`)
+    const warning = warningOf({ headers })
+    if (warning !== undefined) io.err(`Warning: ${warning}\n`)
     const matching = body
       .filter(member => status.test(statusNames[member.Status] ?? 'none'))
       .sort((a, b) => compare(segment(a), segment(b)) || compare(a.Name, b.Name))
@@ -103,7 +105,7 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 const segment = ({ Tags }: MemberJson): string =>
   Tags.role === 'consul' ? '<all>' : Tags.segment === undefined || Tags.segment === '' ? '<default>' : Tags.segment
 
-const address = ({ Addr, Port }: MemberJson): string => `${Addr.includes(':') ? `[${Addr}]` : Addr}:${Port}`
+const address = ({ Addr, Port }: MemberJson): string => hostPort(Addr, Port)
 
 const standard = (members: readonly MemberJson[]): string[][] => [
   ['Node', 'Address', 'Status', 'Type', 'Build', 'Protocol', 'DC', 'Segment'],

@@ -1,9 +1,9 @@
-import type { AgentSelfJson } from '../../model/api/agent.js'
 import type { NodeCoordinateJson, DatacenterCoordinatesJson } from '../../model/api/catalog.js'
 import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { agentIdentity } from '../api/agent-self.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { getList } from '../../api-client/hidden-results.js'
@@ -52,10 +52,8 @@ export const command: CliCommand = {
 type CoordinateLookup = (name: string) => Coordinate
 
 async function agentName(client: ApiClient, wan: boolean): Promise<string> {
-  const {
-    Config: { NodeName: name, Datacenter: datacenter },
-  } = await client.get<AgentSelfJson>('/v1/agent/self')
-  return wan ? `${name}.${datacenter}` : name
+  const { node, datacenter } = await agentIdentity(client)
+  return wan ? `${node}.${datacenter}` : node
 }
 
 async function nodeCoordinates(client: ApiClient): Promise<CoordinateLookup> {
@@ -86,19 +84,11 @@ async function serverCoordinates(client: ApiClient, names: readonly string[]): P
 }
 
 function requireCoordinate(row: NodeCoordinateJson | undefined, name: string, hidden?: string): Coordinate {
-  const coordinate = coordinateOf(row)
-  if (coordinate === undefined) {
+  if (row === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
       hint: hidden ?? 'a newly started agent gets a coordinate within 30 seconds, unless disable_coordinates is set',
     })
   }
-  return coordinate
+  const { Vec, Error, Adjustment, Height } = row.Coord
+  return { vec: Vec, error: Error, adjustment: Adjustment, height: Height }
 }
-
-const coordinateOf = (entry: NodeCoordinateJson | undefined): Coordinate | undefined =>
-  entry && {
-    vec: entry.Coord.Vec,
-    error: entry.Coord.Error,
-    adjustment: entry.Coord.Adjustment,
-    height: entry.Coord.Height,
-  }

@@ -1,4 +1,4 @@
-import { leadingWords, type CompletionPoint } from './candidates.js'
+import { leadingWords, type CompletionPoint, valueChoices } from './candidates.js'
 
 /** Returns the bash completion script. Falls back to file names where there are no candidates. */
 export const bashScript = (
@@ -42,12 +42,8 @@ const caseLine = ({ after, words, options }: CompletionPoint): string => {
 }
 
 const valueLines = (points: readonly CompletionPoint[]): string =>
-  points
-    .flatMap(({ after, options }) =>
-      options
-        .filter(({ values }) => values.length > 0)
-        .map(({ word, values }) => `      ${quoted(after + word)}) candidates='${values.join(' ')}' ;;`),
-    )
+  valueChoices(points)
+    .map(({ after, word, values }) => `      ${quoted(after + word)}) candidates='${values.join(' ')}' ;;`)
     .join('\n')
 
 const quoted = (text: string): string => `'${text}'`

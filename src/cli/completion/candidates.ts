@@ -55,3 +55,9 @@ const optionOf = ({ name, help, type, placeholder = '' }: FlagSpec): CandidateOp
   takesValue: type !== 'bool',
   values: placeholder.includes('|') ? placeholder.split('|') : [],
 })
+
+/** Returns the options whose values can be listed, each with the words that lead to it. */
+export const valueChoices = (points: readonly CompletionPoint[]) =>
+  points.flatMap(({ after, options }) =>
+    options.filter(({ values }) => values.length > 0).map(({ word, values }) => ({ after, word, values })),
+  )

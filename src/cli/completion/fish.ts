@@ -1,4 +1,4 @@
-import { leadingWords, type CompletionCandidate, type CompletionPoint } from './candidates.js'
+import { leadingWords, type CompletionCandidate, type CompletionPoint, valueChoices } from './candidates.js'
 
 /** Returns the fish completion script. Falls back to file names where there are no candidates. */
 export const fishScript = (
@@ -44,14 +44,10 @@ const caseLine = ({ after, words, options }: CompletionPoint): string => {
 }
 
 const valueLines = (points: readonly CompletionPoint[]): string =>
-  points
-    .flatMap(({ after, options }) =>
-      options
-        .filter(({ values }) => values.length > 0)
-        .map(
-          ({ word, values }) =>
-            `            case ${quoted(after + word)}\n                printf '%s\\n' ${values.map(value => quoted(`${word}=${value}`)).join(' ')}`,
-        ),
+  valueChoices(points)
+    .map(
+      ({ after, word, values }) =>
+        `            case ${quoted(after + word)}\n                printf '%s\\n' ${values.map(value => quoted(`${word}=${value}`)).join(' ')}`,
     )
     .join('\n')
 

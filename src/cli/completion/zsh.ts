@@ -1,4 +1,4 @@
-import { leadingWords, type CompletionCandidate, type CompletionPoint } from './candidates.js'
+import { leadingWords, type CompletionCandidate, type CompletionPoint, valueChoices } from './candidates.js'
 
 /** Returns the zsh completion script. It can be sourced or installed as `_muster` in an fpath directory. */
 export const zshScript = (points: readonly CompletionPoint[]): string => `#compdef muster
@@ -47,12 +47,8 @@ const described = (candidates: readonly CompletionCandidate[]): string =>
   candidates.map(({ word, help }) => quoted(`${word}:${help}`)).join(' ')
 
 const valueLines = (points: readonly CompletionPoint[]): string =>
-  points
-    .flatMap(({ after, options }) =>
-      options
-        .filter(({ values }) => values.length > 0)
-        .map(({ word, values }) => `      (${quoted(after + word)}) compadd ${values.join(' ')} ;;`),
-    )
+  valueChoices(points)
+    .map(({ after, word, values }) => `      (${quoted(after + word)}) compadd ${values.join(' ')} ;;`)
     .join('\n')
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`

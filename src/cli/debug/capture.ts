@@ -5,6 +5,7 @@ import type { TarFile } from '../../backup/index.js'
 import type { ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
+import type { Io } from '../output/io.js'
 
 /** Maximum profile duration that an agent accepts, in seconds. */
 const maxSeconds = 300
@@ -16,14 +17,10 @@ const kinds = [
 
 /**
  * Captures CPU and heap profiles concurrently for `ms`. Returns undefined if profiling is disabled (`enable_debug`). A
- * profile that fails for another reason is reported with `warn` and skipped.
+ * profile that fails for another reason is reported and skipped.
  */
-async function profiles(
-  client: ApiClient,
-  ms: number,
-  warn: (text: string) => void,
-  signal: AbortSignal,
-): Promise<readonly TarFile[] | undefined> {
+async function profiles(client: ApiClient, ms: number, io: Io): Promise<readonly TarFile[] | undefined> {
+  const signal = io.interrupted
   const seconds = Math.min(Math.floor(ms / 1000), maxSeconds)
   if (seconds < 1) return []
   let isDisabled = false
@@ -36,12 +33,12 @@ async function profiles(
         isDisabled = true
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
-        if (!signal.aborted) warn(`${name}: ${errorMessage(error)}`)
+        if (!signal.aborted) io.err(`${name}: ${errorMessage(error)}\n`)
       }
       return []
     }),
   )
-  if (isDisabled) warn('pprof: skipped; profiling requires "enable_debug": true on the agent')
+  if (isDisabled) io.err('pprof: skipped; profiling requires "enable_debug": true on the agent\n')
   return isDisabled ? undefined : captured.flat()
 }
 
@@ -69,14 +66,10 @@ const staticFiles: readonly (readonly [CaptureTarget, string, string])[] = [
 
 /**
  * Captures a running agent's API responses, periodic metrics and logs, none of which contain secrets. Stops early if
- * `signal` is aborted. A part that fails is reported with `warn` and skipped.
+ * the command is interrupted. A part that fails is reported and skipped.
  */
-export async function capture(
-  client: ApiClient,
-  plan: CapturePlan,
-  reporter: { info(text: string): void; warn(text: string): void },
-  signal: AbortSignal,
-): Promise<readonly TarFile[]> {
+export async function capture(client: ApiClient, plan: CapturePlan, io: Io): Promise<readonly TarFile[]> {
+  const signal = io.interrupted
   const files: TarFile[] = []
   const get = async (path: string, name: string): Promise<void> => {
     try {
@@ -85,29 +78,22 @@ export async function capture(
     } catch (error) {
       if (signal.aborted) return
       if (!(error instanceof MusterError)) throw error
-      reporter.warn(`${name}: ${errorMessage(error)}`)
+      io.err(`${name}: ${errorMessage(error)}\n`)
     }
   }
   for (const [target, path, name] of staticFiles) if (plan.targets.includes(target)) await get(path, name)
   await withTimeout(signal, plan.duration, async finished => {
     const deadline = performance.now() + plan.duration
     let isProfiling = plan.targets.includes('pprof')
-    const logs = plan.targets.includes('logs') ? logOf(client, finished, reporter) : undefined
+    const logs = plan.targets.includes('logs') ? logOf(client, finished, io) : undefined
     for (let i = 0; !finished.aborted; i++) {
       const at = String(Math.floor(Date.now() / 1000))
-      reporter.info(`==> Beginning capture interval ${at} (${i})`)
+      io.out(`==> Beginning capture interval ${at} (${i})\n`)
       if (plan.targets.includes('metrics')) await get('/v1/agent/metrics', `${at}/metrics.json`)
       if (!isProfiling && !plan.targets.some(target => target === 'metrics' || target === 'logs')) break
       const next = pause(commandClock, plan.interval, finished)
       if (isProfiling) {
-        const captured = await profiles(
-          client,
-          Math.min(plan.interval, deadline - performance.now()),
-          text => {
-            reporter.warn(text)
-          },
-          signal,
-        )
+        const captured = await profiles(client, Math.min(plan.interval, deadline - performance.now()), io)
         isProfiling = captured !== undefined
         for (const { name, data } of captured ?? []) files.push({ name: `${at}/${name}`, data })
       }
@@ -118,11 +104,7 @@ export async function capture(
   return files
 }
 
-async function logOf(
-  client: ApiClient,
-  finished: AbortSignal,
-  reporter: { warn(text: string): void },
-): Promise<Buffer> {
+async function logOf(client: ApiClient, finished: AbortSignal, io: Io): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   try {
@@ -135,13 +117,13 @@ async function logOf(
         const chunk = Buffer.from(text).subarray(0, room)
         chunks.push(chunk)
         size += chunk.length
-        if (size >= maxLog) reporter.warn(`consul.log: cut at ${maxLog} bytes`)
+        if (size >= maxLog) io.err(`consul.log: cut at ${maxLog} bytes\n`)
       },
       finished,
     )
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    if (!finished.aborted) reporter.warn(`consul.log: ${errorMessage(error)}`)
+    if (!finished.aborted) io.err(`consul.log: ${errorMessage(error)}\n`)
   }
   return Buffer.concat(chunks)
 }

@@ -2,15 +2,16 @@ import fs from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { formatDuration, parseDuration, type Duration } from '../../lib/time/duration.js'
+import { formatDuration, type Duration, milliseconds } from '../../lib/time/duration.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { makePrivate } from '../../lib/fs/private-files.js'
 import { packTar, type TarFile } from '../../backup/index.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { flagIsOn, flagDuration } from '../input/flag-values.js'
 import { capture, targets, type CaptureTarget } from './capture.js'
 
 export const command: CliCommand = {
@@ -54,10 +55,10 @@ export const command: CliCommand = {
   async run(flags, io) {
     const plan = {
       targets: selectedTargets(flags),
-      duration: durationFlag(flags, 'duration', '2m', 10_000),
-      interval: durationFlag(flags, 'interval', '30s', 5000),
+      duration: durationOf(flags, 'duration', 10_000) ?? milliseconds(120_000),
+      interval: durationOf(flags, 'interval', 5000) ?? milliseconds(30_000),
     }
-    const archive = flagValue(flags, 'archive') === undefined || flagIsSet(flags, 'archive')
+    const archive = flagIsOn(flags, 'archive')
     const name = flagValue(flags, 'output') ?? `consul-debug-${Math.floor(Date.now() / 1000)}`
     const output = path.resolve(io.cwd, archive ? `${name}.tar.gz` : name)
     const client = await ApiClient.connect(flags, io)
@@ -81,19 +82,7 @@ export const command: CliCommand = {
           '',
         ].join('\n'),
       )
-      const files = await capture(
-        client,
-        plan,
-        {
-          info: text => {
-            io.out(`${text}\n`)
-          },
-          warn: text => {
-            io.err(`${text}\n`)
-          },
-        },
-        io.interrupted,
-      )
+      const files = await capture(client, plan, io)
       await write(output, archive, [
         { name: 'index.json', data: Buffer.from(JSON.stringify(metadata, null, 2)) },
         ...files,
@@ -115,13 +104,8 @@ function selectedTargets(flags: ParsedFlags): readonly CaptureTarget[] {
   return words.length === 0 ? targets : targets.filter(target => words.includes(target))
 }
 
-function durationFlag(flags: ParsedFlags, name: string, defaultValue: string, min: number): Duration {
-  const text = flagValue(flags, name) ?? defaultValue
-  const duration = parseDuration(text)
-  if (duration === undefined || duration < min)
-    throw new MusterError('USAGE', `-${name}: "${text}" is not a duration of ${min / 1000}s or more`)
-  return duration
-}
+const durationOf = (flags: ParsedFlags, name: string, min: number): Duration | undefined =>
+  flagDuration(flags, name, { isAllowed: ms => ms >= min, range: `of ${min / 1000}s or more` })
 
 /**
  * Creates the empty archive or directory up front, so that a bad path fails before the capture starts.

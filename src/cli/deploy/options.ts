@@ -4,7 +4,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { defaultTarget } from '../../model/fleet-file.js'
 import { expansionOf } from '../config/expansion.js'
-import { waitTime } from '../input/wait-flag.js'
+import { waitTime } from '../input/flag-values.js'
 import type { Io } from '../output/io.js'
 
 const defaultWaitMs = 120_000

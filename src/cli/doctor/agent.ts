@@ -4,7 +4,7 @@ import { platform } from '../../lib/platform/index.js'
 import { version } from '../../version.js'
 import type { ApiClient } from '../api/client.js'
 import { requestReadiness } from '../api/readiness.js'
-import type { DoctorResult, AgentContext } from './types.js'
+import type { DoctorResult } from './types.js'
 
 /** Checks whether the agent responds, and returns a diagnostic if it does not. */
 export async function probeAgent(
@@ -21,8 +21,7 @@ export async function probeAgent(
 }
 
 /** Checks that the agent is ready, needs no consent and runs the installed version. */
-export async function examineAgent({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!isReachable) return []
+export async function examineAgent(client: ApiClient): Promise<readonly DoctorResult[]> {
   const ready = await client.request('GET', '/v1/agent/ready')
   const { Reason: reason } = fieldsOf(tryParseJson(ready.body))
   const findings: DoctorResult[] = [

@@ -51,14 +51,7 @@ function examineCertificate(files: TlsFiles): DoctorResult {
     return { topic, state: days < 0 ? 'bad' : 'warning', message, remedy }
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined
-    return (
-      notChecked(error) ?? {
-        topic,
-        state: 'bad',
-        message: errorMessage(error),
-        ...(remedy !== undefined && { remedy }),
-      }
-    )
+    return notChecked(error) ?? { topic, state: 'bad', message: errorMessage(error), remedy }
   }
 }
 

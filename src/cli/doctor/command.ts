@@ -81,18 +81,15 @@ async function examine(client: ApiClient, flags: ParsedFlags, io: Io): Promise<r
     user: flagValue(flags, userFlag.name),
     agent: directories !== undefined && areSame(paths, directories.config) ? { client, directories } : undefined,
   })
-  const context = { client, isReachable }
+
   const findings = [...inFiles, ...(finding === undefined ? [] : [finding])]
-  findings.push(
-    ...(await examineAgent(context)),
-    ...(await examineProblems(context)),
-    ...(await examineServers(context)),
-  )
+  if (isReachable)
+    for (const ofAgent of [examineAgent, examineProblems, examineServers]) findings.push(...(await ofAgent(client)))
   if (settings === undefined) return findings
   // Any user's process may have responded as the agent, and must not make root run the etcd program of its files.
   const allowed = examinations.filter(one => one !== examineEtcd || areSame(paths, known))
   for (const examination of allowed)
-    for (const result of await examination({ ...context, settings }))
+    for (const result of await examination({ client, isReachable, settings }))
       if (!findings.some(({ message }) => message === result.message)) findings.push(result)
   return findings
 }

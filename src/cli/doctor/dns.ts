@@ -4,7 +4,7 @@ import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.
 import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { platform } from '../../lib/platform/index.js'
 import type { NodeJson } from '../../model/api/catalog.js'
-import { agentListeners } from '../api/agent-listeners.js'
+import { tryReadSelf } from '../api/agent-self.js'
 import type { ApiClient } from '../api/client.js'
 import { isLocalAgent } from '../api/is-local-agent.js'
 import { readResolvedConfig, serversForDomain } from './resolved.js'
@@ -105,7 +105,7 @@ const resolveAt = (server: string, name: string): Promise<string> =>
 
 /** Where this machine reaches the agent's DNS; undefined if that is off, or on the loopback of another machine. */
 async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPort & { domain: string }) | undefined> {
-  const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
+  const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await tryReadSelf(client)).DebugConfig ?? {}
   // Without agent:read, use the address in the config files, or the agent's HTTP host if they have only 127.0.0.1.
   const configured = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
   const [first = ''] = reported ?? [hostPort(configured, settings.ports.dns)]

@@ -12,6 +12,6 @@ export async function examineEtcd({ settings }: DoctorContext): Promise<readonly
     return [{ topic: 'etcd', state: 'good', message: `${program} is version ${await etcdVersion(program)}` }]
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined
-    return [{ topic: 'etcd', state: 'bad', message: errorMessage(error), ...(remedy !== undefined && { remedy }) }]
+    return [{ topic: 'etcd', state: 'bad', message: errorMessage(error), remedy }]
   }
 }

@@ -2,8 +2,8 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
 import { openFileLimit } from '../../lib/process/open-file-limit.js'
-import { runProcess } from '../../lib/process/process.js'
-import { platform, supports } from '../../lib/platform/index.js'
+import { platform } from '../../lib/platform/index.js'
+import { systemdOutput } from './system-output.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Free bytes below which the disk counts as nearly full. etcd alone can temporarily need this much. */
@@ -17,10 +17,7 @@ const minFileLimit = 4096
  * gives no status.
  */
 export async function examineClock(): Promise<readonly DoctorResult[]> {
-  if (!supports('systemd')) return []
-  const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 1000 }
-  const { output } = await runProcess(['timedatectl', 'show', '--property=NTPSynchronized', '--value'], limits)
-  switch (output.text().trim()) {
+  switch ((await systemdOutput(['timedatectl', 'show', '--property=NTPSynchronized', '--value'])).trim()) {
     case 'yes':
       return [{ topic: 'clock', state: 'good', message: 'synchronized with time servers' }]
     case 'no':

@@ -7,7 +7,7 @@ import type { ApiClient } from '../api/client.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
 import { topicOf } from './topics.js'
-import type { AgentContext, DoctorResult } from './types.js'
+import type { DoctorResult } from './types.js'
 import { examineAgentUnit } from './units.js'
 
 /** An agent without a working cluster cannot resolve the tokens of the catalog. */
@@ -59,19 +59,18 @@ function summarizeDenials(problems: readonly AgentProblemJson[]): readonly Agent
 }
 
 /** Reports the agent's own list of problems. */
-export async function examineProblems(context: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!context.isReachable) return []
-  const { status, body } = await requestProblems(context.client)
+export async function examineProblems(client: ApiClient): Promise<readonly DoctorResult[]> {
+  const { status, body } = await requestProblems(client)
   const problems = status === 200 ? tryParseJson(body) : undefined
-  const sources = await examineSources(context)
+  const sources = await examineSources(client)
   // Consul has no list, and a token without agent:read sees only denied syncs.
   if (!Array.isArray(problems)) {
-    const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(context.client.host)
+    const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(client.host)
     const isRejected = status === 403 || status >= 500
     const unit = isLocal && isRejected ? await examineAgentUnit() : []
-    const disk = isRejected ? await examineCredential(context.client) : []
+    const disk = isRejected ? await examineCredential(client) : []
     if (status >= 500) return [unresolvedToken(body), ...unit, ...disk, ...sources]
-    return [...unit, ...disk, ...(await examineSync(context)), ...sources]
+    return [...unit, ...disk, ...(await examineSync(client)), ...sources]
   }
   return [
     ...sources.filter(({ state }) => state === 'good'),
@@ -81,13 +80,7 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
           Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
         )
         const state = Severity === 'error' ? 'bad' : 'warning'
-        return {
-          topic: topicOf(code),
-          state,
-          message,
-          remedy: printable(Remedy),
-          code: printable(code),
-        }
+        return { topic: topicOf(code), state, message, remedy: printable(Remedy), code: printable(code) }
       },
     ),
   ].sort((a, b) => a.topic.localeCompare(b.topic))

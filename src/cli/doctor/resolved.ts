@@ -1,5 +1,4 @@
-import { supports } from '../../lib/platform/index.js'
-import { runProcess } from '../../lib/process/process.js'
+import { systemdOutput } from './system-output.js'
 
 /**
  * Returns the global name servers of systemd-resolved, as `ip` or `ip:port`, if its files route the domain to them.
@@ -17,9 +16,5 @@ export function serversForDomain(config: string, domain: string): readonly strin
 }
 
 /** Returns resolved.conf and its drop-in files. Without systemd, the result contains no settings. */
-export async function readResolvedConfig(): Promise<string> {
-  if (!supports('systemd')) return ''
-  const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 100_000 }
-  const { output } = await runProcess(['systemd-analyze', 'cat-config', 'systemd/resolved.conf'], limits)
-  return output.text()
-}
+export const readResolvedConfig = (): Promise<string> =>
+  systemdOutput(['systemd-analyze', 'cat-config', 'systemd/resolved.conf'])

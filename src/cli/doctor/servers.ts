@@ -1,6 +1,7 @@
 import { fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
-import type { AgentContext, DoctorResult } from './types.js'
+import type { ApiClient } from '../api/client.js'
+import type { DoctorResult } from './types.js'
 
 /** Longer than a server waits for another one. */
 const timeoutMs = 5000
@@ -14,8 +15,7 @@ const remedies = {
 }
 
 /** Reports the servers that are down. If no server responds, the agent has a problem that says so. */
-export async function examineServers({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!isReachable) return []
+export async function examineServers(client: ApiClient): Promise<readonly DoctorResult[]> {
   const status = await client
     .get<unknown>('/v1/status/fleet', {}, AbortSignal.timeout(timeoutMs))
     .catch(() => undefined)

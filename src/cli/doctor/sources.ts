@@ -2,11 +2,11 @@ import { tryParseJson } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import type { SourceJson } from '../../model/api/agent.js'
-import type { AgentContext, DoctorResult } from './types.js'
+import type { ApiClient } from '../api/client.js'
+import type { DoctorResult } from './types.js'
 
 /** Reports whether the agent reaches its container engine, and the containers that it cannot register. */
-export async function examineSources({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!isReachable) return []
+export async function examineSources(client: ApiClient): Promise<readonly DoctorResult[]> {
   const { status, body } = await client.request('GET', '/v1/agent/sources')
   const sources = status === 200 ? tryParseJson(body) : undefined
   if (!Array.isArray(sources)) return []

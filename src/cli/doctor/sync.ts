@@ -1,5 +1,6 @@
+import type { ApiClient } from '../api/client.js'
 import { denialText, distinctDenials, readDenials } from '../services/sync-denials.js'
-import type { DoctorResult, AgentContext } from './types.js'
+import type { DoctorResult } from './types.js'
 
 const unchecked: DoctorResult = {
   topic: 'sync',
@@ -10,8 +11,7 @@ const unchecked: DoctorResult = {
 }
 
 /** Reports the entries that the agent may not write to the catalog. */
-export async function examineSync({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!isReachable) return []
+export async function examineSync(client: ApiClient): Promise<readonly DoctorResult[]> {
   const denials = distinctDenials(await readDenials(client))
   if (denials.length === 0 && (await client.request('GET', '/v1/agent/self')).status === 403) return [unchecked]
   return denials.map(denial => ({

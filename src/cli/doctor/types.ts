@@ -7,17 +7,15 @@ export interface DoctorResult {
   readonly topic: string
   readonly state: 'good' | 'warning' | 'bad'
   readonly message: string
-  readonly remedy?: string
+  readonly remedy?: string | undefined
   /** Set for an entry of the agent's list of problems. */
   readonly code?: string
 }
 
-export interface AgentContext {
+export interface DoctorContext {
   readonly client: ApiClient
   readonly isReachable: boolean
-}
 
-export interface DoctorContext extends AgentContext {
   /** The settings that an agent would load from the files. */
   readonly settings: Settings
 }

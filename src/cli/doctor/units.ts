@@ -1,7 +1,6 @@
 // Checks muster's systemd units. Every local user can read their status lines, so this needs no token.
 import { problemSeverities } from '../../lib/problem.js'
-import { runProcess } from '../../lib/process/process.js'
-import { supports } from '../../lib/platform/index.js'
+import { systemdOutput } from './system-output.js'
 import type { DoctorResult } from './types.js'
 
 /** Checks the instances of muster-template@.service, whose templates the agent does not know. */
@@ -13,15 +12,9 @@ export const examineAgentUnit = async (): Promise<readonly DoctorResult[]> =>
   (await examineUnits('agent', 'muster.service')).filter(({ state }) => state !== 'good')
 
 async function examineUnits(topic: string, pattern: string): Promise<readonly DoctorResult[]> {
-  if (!supports('systemd')) return []
-  const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 100_000 }
   // Without --all, a pattern does not match stopped units.
   const command = ['systemctl', 'show', '--all', '--property=Id,ActiveState,StatusText,UnitFileState', pattern]
-  const { output } = await runProcess(command, limits)
-  return output
-    .text()
-    .split('\n\n')
-    .flatMap(properties => unitResult(topic, properties) ?? [])
+  return (await systemdOutput(command)).split('\n\n').flatMap(properties => unitResult(topic, properties) ?? [])
 }
 
 /** @param properties what `systemctl show` prints for one unit */

@@ -1,11 +1,12 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { parseDuration } from '../../lib/time/duration.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
+import { flagDuration, flagIsOn } from '../input/flag-values.js'
+import { asLines } from '../output/format.js'
 import { announceJob, ExecReportReader, writeJob, type ExecJobSpec, type NodeFilter, type ExecReport } from './job.js'
 import { errorLines } from '../output/error-lines.js'
 import type { Io } from '../output/io.js'
@@ -73,8 +74,8 @@ export const command: CliCommand = {
   async run(flags, io) {
     const prefix = (flagValue(flags, 'prefix') ?? '_rexec').replace(/^\/+|\/+$/g, '')
     const filter = nodeFilter(flags)
-    const wait = duration(flags, 'wait', '2s')
-    const replication = duration(flags, 'wait-repl', '200ms')
+    const wait = flagDuration(flags, 'wait', aboveZero) ?? 2000
+    const replication = flagDuration(flags, 'wait-repl', aboveZero) ?? 200
     const job = await jobOf(flags, io, wait)
     const client = await ApiClient.connect(flags, io)
     const session = await createSession(client, 'Remote Exec via muster exec', 'delete', io.interrupted)
@@ -123,20 +124,14 @@ function nodeFilter(flags: ParsedFlags): NodeFilter {
   return filter
 }
 
-function duration(flags: ParsedFlags, name: string, defaultValue: string): number {
-  const text = flagValue(flags, name) ?? defaultValue
-  const parsed = parseDuration(text)
-  if (parsed === undefined || parsed <= 0)
-    throw new MusterError('USAGE', `-${name}: "${text}" is not a duration above 0`)
-  return parsed
-}
+const aboveZero = { isAllowed: (ms: number) => ms > 0, range: 'above 0' }
 
 const nanoseconds = 1e6
 
 async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<ExecJobSpec> {
   const words = flags.positional
   if (words.length === 0) throw new MusterError('USAGE', 'Must specify a command to execute')
-  const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
+  const shell = flagIsOn(flags, 'shell')
   const script = words.length === 1 && words[0] === '-' ? await readDataText('-', io) : undefined
   if (script?.trim() === '') throw new MusterError('USAGE', 'The script on standard input is empty')
   return {
@@ -165,13 +160,7 @@ async function printReports(reports: ExecReportReader, wait: number, { io, logVe
       exits.set(report.node, report.code)
       io.out(`==> ${node}: finished with exit code ${report.code}\n`)
     } else if (report.text === '') logVerbose(`==> ${node}: heartbeat received`)
-    else
-      io.out(
-        report.text
-          .split('\n')
-          .map(line => `    ${node}: ${line}\n`)
-          .join(''),
-      )
+    else io.out(asLines(report.text.split('\n').map(line => `    ${node}: ${line}`)))
   }
   let lastReportAt = performance.now()
   for (;;) {

@@ -175,14 +175,6 @@ function fileNotes(
   ])
 }
 
-async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly InstanceJson[]) {
-  const { status, body } = await client.request('GET', '/v1/agent/dns', {
-    services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
-    nodes: [...new Set(health.map(({ Node }) => Node.Node))],
-  })
-  return { status, dns: status === 200 ? (JSON.parse(body) as AgentDnsJson) : undefined }
-}
-
 /** Joins the instances in the catalog, in DNS and on this agent. */
 async function describeInstances(
   client: ApiClient,
@@ -201,9 +193,10 @@ async function describeInstances(
     serviceNames.some(name => sameName(Service, name)),
   )
   const localChecks = Object.values(checks)
-  const { status, dns } = await readDns(client, localServices, health)
-  // An agent without that route also ignores `?node=`, and would describe its own service.
-  const canQueryOwners = status !== 404 && isLocal
+  const dns = await optional<AgentDnsJson>(client, '/v1/agent/dns', {
+    services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
+    nodes: [...new Set(health.map(({ Node }) => Node.Node))],
+  })
   const self = dns?.Node ?? localChecks[0]?.Node
   const localServiceOf = (node: string, id: string) =>
     sameName(node, self ?? '') ? localServices.find(({ ID }) => ID === id) : undefined
@@ -220,7 +213,7 @@ async function describeInstances(
     pending.delete(instanceKey(node, service.ID))
     const local = localServiceOf(node, service.ID)
     const declared =
-      local ?? (!canQueryOwners || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
+      local ?? (!isLocal || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
     const denial = local && denialOf(local.ID)
     const isRemote = local === undefined && typeof declared !== 'string' && hasAgent(row)
     return { node, nodeAddress, service, isInCatalog: true, declared, isRemote, checks: Checks, denial, selected }

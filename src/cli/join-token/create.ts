@@ -1,11 +1,10 @@
 import { jsonOf } from '../../api-client/response.js'
 import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
-import { MusterError } from '../../lib/errors.js'
-import { parseDuration } from '../../lib/time/duration.js'
 import type { CreatedJoinTokenJson } from '../../model/api/acl.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
+import { flagDuration } from '../input/flag-values.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
 export const command: CliCommand = {
@@ -63,8 +62,7 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const ttl = flagValue(flags, 'ttl')
     const uses = flagValue(flags, 'uses')
-    if (ttl !== undefined && parseDuration(ttl) === undefined)
-      throw new MusterError('USAGE', `-ttl: "${ttl}" is not a duration`, { hint: 'write 30m, 24h or 720h' })
+    flagDuration(flags, 'ttl', { hint: 'write 30m, 24h or 720h' })
     const client = await ApiClient.connect(flags, io)
     const request = {
       Server: flagIsSet(flags, 'server'),

@@ -1,4 +1,4 @@
-import { unexpected } from '../../api-client/response.js'
+import { jsonOf } from '../../api-client/response.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
@@ -101,9 +101,7 @@ async function namesBelow(
   separator: string,
 ): Promise<{ readonly names: readonly string[]; readonly hidden: string | undefined }> {
   const response = await client.request('GET', kvPath(prefix), { keys: '', separator })
-  const { status, body } = response
-  if (status !== 200 && status !== 404) throw unexpected(response)
-  return { names: status === 404 ? [] : (JSON.parse(body) as readonly string[]), hidden: whyHidden(response) }
+  return { names: response.status === 404 ? [] : jsonOf(response), hidden: whyHidden(response) }
 }
 
 /** Formats the metadata lines, ending with the `Value` label. */

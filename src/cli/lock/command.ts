@@ -1,6 +1,5 @@
 import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { timerDelay } from '../../lib/async/clock.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
@@ -8,6 +7,7 @@ import { failureOf, startChild } from '../../lib/process/child.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { flagIsOn, flagDuration } from '../input/flag-values.js'
 import type { Io } from '../output/io.js'
 import { withLockRules } from './denial.js'
 import { guardChild } from './guard-child.js'
@@ -81,7 +81,7 @@ export const command: CliCommand = {
     // A mutex may use the root of the KV store. A semaphore may not, since every key would look like one of its
     // contender keys.
     if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
-    const retries = Number(flagValue(flags, 'monitor-retry') ?? (isOn(flags, 'deadline') ? Infinity : 3))
+    const retries = Number(flagValue(flags, 'monitor-retry') ?? (flagIsOn(flags, 'deadline') ? Infinity : 3))
     if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
     io.detachOutput?.()
     const client = await ApiClient.connect(flags, io)
@@ -106,10 +106,6 @@ export const command: CliCommand = {
   },
 }
 
-/** Reads a boolean flag that defaults to true. */
-const isOn = (flags: ParsedFlags, name: string): boolean =>
-  flagValue(flags, name) === undefined || flagIsSet(flags, name)
-
 /** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
 const cleanPrefix = (prefix: string): string => posix.normalize(`/${prefix}`).replace(/^\/+|\/+$/g, '')
 
@@ -127,12 +123,9 @@ interface LockWait {
  * the lock. While the child runs they are forwarded to it, and it decides what SIGHUP means.
  */
 function waitSignal(flags: ParsedFlags): LockWait {
-  const text = flagValue(flags, 'timeout')
-  const timeout = text === undefined ? undefined : parseDuration(text)
-  if (text !== undefined && timeout === undefined)
-    throw new MusterError('USAGE', `-timeout: "${text}" is not a duration`, { hint: 'write e.g. 10s' })
+  const timeout = flagDuration(flags, 'timeout', { hint: 'write e.g. 10s' })
   if (timeout !== undefined && timeout < 0)
-    throw new MusterError('USAGE', `Timeout must be positive, found ${text}`, {
+    throw new MusterError('USAGE', `Timeout must be positive, found ${flagValue(flags, 'timeout')}`, {
       hint: 'write e.g. 10s, or 0 for no timeout',
     })
   const stopped = new AbortController()
@@ -187,7 +180,7 @@ async function runHolding(
   const cancelled = AbortSignal.any([waiting.signal, session.lost])
   const isAcquired = await tryAcquire(lock, session, cancelled)
   waiting.cancelTimeout()
-  const hasDeadline = isAcquired && !cancelled.aborted && isOn(flags, 'deadline')
+  const hasDeadline = isAcquired && !cancelled.aborted && flagIsOn(flags, 'deadline')
   const deadline = hasDeadline ? await startDeadline(lock, session) : undefined
   // The lock may be acquired just after a termination signal. Do not start the child, since it would miss that signal.
   if (!isAcquired || cancelled.aborted) {
@@ -201,7 +194,7 @@ async function runHolding(
   const lost = untilLost(lock, retries, AbortSignal.any(ended))
   logVerbose('Starting handler')
   const options = {
-    shell: isOn(flags, 'shell'),
+    shell: flagIsOn(flags, 'shell'),
     grace: killGraceMs,
     endsGroup: true,
     endsWithParent: true,
@@ -229,7 +222,7 @@ async function runHolding(
   await cleanUp(lock, logVerbose)
   if (typeof first === 'string') return 1
   // A child that was signaled to stop does not count as failed, whatever its exit status.
-  return failure !== undefined && !child.wasTerminated() && isOn(flags, 'child-exit-code') ? 2 : 0
+  return failure !== undefined && !child.wasTerminated() && flagIsOn(flags, 'child-exit-code') ? 2 : 0
 }
 
 async function tryAcquire(lock: DistributedLock, { renew }: LockSession, signal: AbortSignal): Promise<boolean> {

@@ -1,9 +1,9 @@
-import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
-import { kvQuery, kvWrite, type KvPair } from '../../api-client/kv.js'
+import { kvQuery, type KvPair } from '../../api-client/kv.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { lockKey, lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
+import { putKey, deleteKey, readAfter, foreignKeyError } from './keys.js'
+import { lockKey, lockRetryMs, responseDeadline, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** The KV flags value that identifies a lock key to all Consul tools. */
@@ -58,14 +58,7 @@ export class Mutex implements DistributedLock {
   }
 
   async release(): Promise<void> {
-    await kvWrite(
-      this.#client,
-      'PUT',
-      this.key,
-      { release: this.#session, flags: String(lockFlags) },
-      undefined,
-      responseDeadline(),
-    )
+    await putKey(this.#client, this.key, { release: this.#session, flags: String(lockFlags) })
   }
 
   async cleanup(): Promise<boolean> {
@@ -73,26 +66,21 @@ export class Mutex implements DistributedLock {
     if (pair === undefined) return true
     this.#assertLockKey(pair)
     if (pair.session !== '') return false
-    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(pair.modifyIndex) }, undefined, responseDeadline())
+    return deleteKey(this.#client, this.key, { cas: String(pair.modifyIndex) })
   }
 
   #write(value?: Buffer): Promise<boolean> {
-    const query = { acquire: this.#session, flags: String(lockFlags) }
-    return kvWrite(this.#client, 'PUT', this.key, query, value, responseDeadline())
+    return putKey(this.#client, this.key, { acquire: this.#session, flags: String(lockFlags) }, value)
   }
 
   /** Reads the key. With an `index`, blocks until it changes. */
   async #read(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; lastIndex: string }> {
-    const parameters = { consistent: '', ...(index !== '' && { index, wait: blockingWait }) }
-    const { pairs, index: lastIndex } = await kvQuery(this.#client, this.key, parameters, signal)
+    const { pairs, index: lastIndex } = await kvQuery(this.#client, this.key, readAfter(index), signal)
     return { pair: pairs[0], lastIndex }
   }
 
   #assertLockKey(pair: KvPair | undefined): void {
-    if (pair !== undefined && pair.flags !== lockFlags) {
-      throw new MusterError('LOCK_FOREIGN', `Existing key does not match lock use: ${this.key}`, {
-        hint: 'choose another prefix, or delete that key',
-      })
-    }
+    if (pair !== undefined && pair.flags !== lockFlags)
+      throw foreignKeyError(`Existing key does not match lock use: ${this.key}`)
   }
 }

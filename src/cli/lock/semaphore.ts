@@ -1,9 +1,11 @@
+import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
-import { kvQuery, kvWrite, type KvPair } from '../../api-client/kv.js'
+import { kvQuery, type KvPair } from '../../api-client/kv.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
+import { deleteKey, putKey, readAfter, foreignKeyError } from './keys.js'
+import { lockRetryMs, responseDeadline, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import { semaphoreFlags } from '../../model/catalog/semaphore.js'
 
@@ -76,17 +78,11 @@ export class Semaphore implements DistributedLock {
     for (;;) {
       const state = await this.#read('', responseDeadline())
       const holders = Object.keys(state.slots.Holders)
-      if (
-        !holders.includes(this.#session)
-        || (await this.#write(
-          holders.filter(id => id !== this.#session),
-          state.modifyIndex,
-        ))
-      )
-        break
+      const others = holders.filter(id => id !== this.#session)
+      if (others.length === holders.length || (await this.#write(others, state.modifyIndex))) break
       await pause(commandClock, lockRetryMs / 10)
     }
-    await this.#deleteKey(this.#contenderKey(this.#session))
+    await deleteKey(this.#client, this.#contenderKey(this.#session))
   }
 
   async cleanup(): Promise<boolean> {
@@ -94,7 +90,7 @@ export class Semaphore implements DistributedLock {
     if (state.modifyIndex === 0) return true
     // A holder whose session has ended may still be running.
     if (Object.keys(state.slots.Holders).length > 0) return false
-    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(state.modifyIndex) }, undefined, responseDeadline())
+    return deleteKey(this.#client, this.key, { cas: String(state.modifyIndex) })
   }
 
   #contenderKey(session: string): string {
@@ -110,32 +106,19 @@ export class Semaphore implements DistributedLock {
     for (const id of Object.keys(slots.Holders)) {
       const key = this.#contenderKey(id)
       if (contenders.has(id) || keys.has(key)) continue
-      if (await this.#acquireKey(key)) await this.#deleteKey(key)
+      if (await this.#acquireKey(key)) await deleteKey(this.#client, key)
       else delayed.push(id)
     }
     return delayed
   }
 
   #acquireKey(key: string): Promise<boolean> {
-    const query = { acquire: this.#session, flags: String(semaphoreFlags) }
-    return kvWrite(this.#client, 'PUT', key, query, undefined, responseDeadline())
-  }
-
-  async #deleteKey(key: string): Promise<void> {
-    await kvWrite(this.#client, 'DELETE', key, {}, undefined, responseDeadline())
+    return putKey(this.#client, key, { acquire: this.#session, flags: String(semaphoreFlags) })
   }
 
   async #read(index: string, signal: AbortSignal): Promise<SemaphoreState> {
-    const { pairs, index: lastIndex } = await kvQuery(
-      this.#client,
-      `${this.#prefix}/`,
-      {
-        recurse: '',
-        consistent: '',
-        ...(index !== '' && { index, wait: blockingWait }),
-      },
-      signal,
-    )
+    const query = { recurse: '', ...readAfter(index) }
+    const { pairs, index: lastIndex } = await kvQuery(this.#client, `${this.#prefix}/`, query, signal)
     const pair = pairs.find(({ key }) => key === this.key)
     // Any key that a session holds under the prefix proves that it is alive, since not every client uses its own key.
     const contenders = new Set(pairs.filter(({ session }) => session !== '').map(({ session }) => session))
@@ -145,17 +128,10 @@ export class Semaphore implements DistributedLock {
 
   #readSlots(pair: KvPair | undefined): Slots {
     if (pair === undefined) return { Limit: this.#limit, Holders: {} }
-    if (pair.flags !== semaphoreFlags) {
-      throw new MusterError('LOCK_FOREIGN', `Existing key does not match semaphore use: ${this.key}`, {
-        hint: 'choose another prefix, or delete that key',
-      })
-    }
+    if (pair.flags !== semaphoreFlags) throw foreignKeyError(`Existing key does not match semaphore use: ${this.key}`)
     if (pair.value.length === 0) return { Limit: this.#limit, Holders: {} }
     const slots = parseSlots(pair.value)
-    if (slots === undefined)
-      throw new MusterError('LOCK_FOREIGN', `${this.key} does not contain valid semaphore data`, {
-        hint: 'choose another prefix, or delete that key',
-      })
+    if (slots === undefined) throw foreignKeyError(`${this.key} does not contain valid semaphore data`)
     if (slots.Limit !== this.#limit) {
       throw new MusterError('LOCK_LIMIT', `Semaphore limit conflict (lock: ${slots.Limit}, local: ${this.#limit})`, {
         hint: `use -n=${slots.Limit}, or choose another prefix`,
@@ -166,14 +142,8 @@ export class Semaphore implements DistributedLock {
 
   #write(holders: readonly string[], modifyIndex: number): Promise<boolean> {
     const slots: Slots = { Limit: this.#limit, Holders: Object.fromEntries(holders.map(id => [id, true])) }
-    return kvWrite(
-      this.#client,
-      'PUT',
-      this.key,
-      { cas: String(modifyIndex), flags: String(semaphoreFlags) },
-      Buffer.from(JSON.stringify(slots)),
-      responseDeadline(),
-    )
+    const query = { cas: String(modifyIndex), flags: String(semaphoreFlags) }
+    return putKey(this.#client, this.key, query, Buffer.from(JSON.stringify(slots)))
   }
 }
 
@@ -182,14 +152,7 @@ const liveHolders = ({ slots, contenders }: SemaphoreState): string[] =>
   Object.keys(slots.Holders).filter(id => contenders.has(id))
 
 function parseSlots(value: Buffer): Slots | undefined {
-  try {
-    const slots: unknown = JSON.parse(value.toString('utf8'))
-    if (typeof slots !== 'object' || slots === null || !('Limit' in slots) || typeof slots.Limit !== 'number')
-      return undefined
-    const holders = 'Holders' in slots ? slots.Holders : {}
-    if (typeof holders !== 'object') return undefined
-    return { Limit: slots.Limit, Holders: Object.fromEntries(Object.keys(holders ?? {}).map(id => [id, true])) }
-  } catch {
-    return undefined
-  }
+  const { Limit, Holders = {} } = fieldsOf(tryParseJson(value.toString('utf8')))
+  if (typeof Limit !== 'number' || typeof Holders !== 'object') return undefined
+  return { Limit, Holders: Object.fromEntries(Object.keys(Holders ?? {}).map(id => [id, true])) }
 }

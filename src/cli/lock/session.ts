@@ -1,7 +1,7 @@
 import { jsonOf, successful } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
-import type { AgentSelfJson } from '../../model/api/agent.js'
 import type { InstanceJson } from '../../model/api/catalog.js'
+import { agentIdentity } from '../api/agent-self.js'
 import type { ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
@@ -82,8 +82,7 @@ async function remoteNodeBinding(
 ): Promise<{ readonly Node?: string; readonly NodeChecks?: readonly string[] }> {
   const { datacenter } = client
   if (datacenter === '') return {}
-  const { Config } = await client.get<AgentSelfJson>('/v1/agent/self', {}, signal)
-  if (sameName(datacenter, Config.Datacenter)) return {}
+  if (sameName(datacenter, (await agentIdentity(client, signal)).datacenter)) return {}
   const [server] = await client.get<readonly InstanceJson[]>('/v1/health/service/consul', { passing: '' }, signal)
   if (server === undefined) {
     throw new MusterError('CLI_NO_SERVER', `no server of datacenter "${datacenter}" is healthy`, {

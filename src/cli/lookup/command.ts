@@ -3,7 +3,7 @@ import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/pr
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { waitTime } from '../input/wait-flag.js'
+import { waitTime } from '../input/flag-values.js'
 import { addressText } from '../services/service-address.js'
 import { waitForEndpoints } from './endpoints.js'
 import { pickByWeight } from './pick-by-weight.js'

@@ -3,12 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { jsonOf } from '../../api-client/response.js'
 import type { ApiQuery, AgentResponse } from '../../api-client/types.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import { MusterError } from '../../lib/errors.js'
+import { MusterError, errorCode } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { EndpointJson, DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient } from '../api/client.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import { whyHidden } from '../../api-client/hidden-results.js'
+import { isTransient } from '../api/is-transient.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
 import { lastResortReason } from '../explain/selection.js'
 
@@ -35,12 +36,7 @@ export async function waitForEndpoints(client: ApiClient, name: string, waitMs: 
   }
 }
 
-function isTemporary(error: unknown): boolean {
-  if (!(error instanceof MusterError)) return false
-  const { code, status = 0 } = error
-  if (code === 'CLI_ANSWER') return status === 429 || status >= 500
-  return code === 'CLI_UNREACHABLE' || code === 'CLI_NO_INSTANCE'
-}
+const isTemporary = (error: unknown): boolean => errorCode(error) === 'CLI_NO_INSTANCE' || isTransient(error)
 
 const get = (client: ApiClient, path: string, query: ApiQuery = {}): Promise<AgentResponse> =>
   withTimeout(

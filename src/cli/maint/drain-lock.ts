@@ -3,7 +3,7 @@ import { pause } from '../../lib/async/pause.js'
 import { MusterError } from '../../lib/errors.js'
 import { drainLockKey } from '../../model/lock-keys.js'
 import type { ApiClient } from '../api/client.js'
-import { kvWrite } from '../../api-client/kv.js'
+import { putKey } from '../lock/keys.js'
 import { createSession } from '../lock/session.js'
 import { responseDeadline } from '../lock/types.js'
 
@@ -33,7 +33,7 @@ export async function withDrainLock<Result>(
 ): Promise<Result> {
   const session = await createSession(client, 'muster maint', 'delete', responseDeadline(), times)
   try {
-    const acquire = () => kvWrite(client, 'PUT', drainLockKey, { acquire: session.id }, undefined, responseDeadline())
+    const acquire = () => putKey(client, drainLockKey, { acquire: session.id })
     for (let delay = retryMs.first; !(await acquire()); delay = Math.min(2 * delay, retryMs.max)) {
       if (commandClock.monotonic() >= deadline) throw new MusterError('CLI_ANSWER', lockIsTaken, { status: 503 })
       if (delay === retryMs.max) onLongWait(lockIsTaken)

@@ -6,7 +6,6 @@ import { errorMessage, MusterError } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
 import type { CheckJson } from '../../model/api/catalog.js'
-import type { SettingJson } from '../../model/api/config.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import { dnsSettingsOf, settingsPath, type DnsSettings } from '../api/dns-settings.js'
 import { whyHidden } from '../../api-client/hidden-results.js'
@@ -128,8 +127,7 @@ async function firstShortfall(target: Target, names: readonly string[], minimum:
 /** A Consul agent lacks the route, and serves no instance as a last resort. */
 async function readDnsSettings({ client }: Target): Promise<DnsSettings> {
   const response = await client.request('GET', settingsPath, {}, undefined, responseDeadline())
-  if (response.status === 404) return dnsSettingsOf([])
-  return dnsSettingsOf(jsonOf<readonly SettingJson[]>(response))
+  return dnsSettingsOf(response.status === 404 ? [] : jsonOf(response))
 }
 
 /** A consistent read fails without a quorum. */

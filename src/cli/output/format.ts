@@ -28,3 +28,6 @@ export function wantsJson(flags: ParsedFlags): boolean {
 export const printJson = (io: Pick<Io, 'out'>, value: unknown, indent = '  '): void => {
   io.out(`${jsonText(value, indent)}\n`)
 }
+
+/** Ends each line with a newline. */
+export const asLines = (lines: readonly string[]): string => lines.map(line => `${line}\n`).join('')

@@ -11,8 +11,8 @@ import { detachOutput, writeStandard } from '../../lib/process/standard-streams.
  * like strings. Join tokens are masked in `err`.
  */
 export interface Io {
-  out(text: string | Uint8Array): void
-  err(text: string): void
+  readonly out: (text: string | Uint8Array) => void
+  readonly err: (text: string) => void
   readonly stdin: Readable
   readonly env: Readonly<Record<string, string | undefined>>
   /** Absolute, or '.' if the directory has been deleted: resolving a relative path against that throws. */

@@ -1,4 +1,6 @@
+import { warningOf } from '../../api-client/response.js'
 import { expandEnvFlag } from '../../config/index.js'
+import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, selectsOne } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -33,20 +35,17 @@ const concurrency = 16
  */
 async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch> {
   const listing = await getList<NodeJson[]>(client, '/v1/catalog/nodes')
-  const nodes = listing.body.map(({ Node }) => Node)
+
   const owners: ServiceOwner[] = []
   let { hidden } = listing
-  const work = async (): Promise<void> => {
-    for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) {
-      const found = await getList<NodeServicesJson | null>(client, `/v1/catalog/node-services/${pathSegment(node)}`, {
-        filter: `ID == ${JSON.stringify(id)}`,
-      })
-      hidden ??= found.hidden
-      const service = found.body?.Services?.find(({ ID }) => ID === id)?.Service
-      if (service !== undefined) owners.push({ node, service, agent: await agentOf(client, node) })
-    }
-  }
-  await Promise.all(Array.from({ length: concurrency }, work))
+  await mapConcurrently(listing.body, concurrency, async ({ Node: node }) => {
+    const found = await getList<NodeServicesJson | null>(client, `/v1/catalog/node-services/${pathSegment(node)}`, {
+      filter: `ID == ${JSON.stringify(id)}`,
+    })
+    hidden ??= found.hidden
+    const service = found.body?.Services?.find(({ ID }) => ID === id)?.Service
+    if (service !== undefined) owners.push({ node, service, agent: await agentOf(client, node) })
+  })
   return { owners: owners.sort((a, b) => (a.node < b.node ? -1 : 1)), hidden }
 }
 
@@ -104,11 +103,11 @@ export const command: CliCommand = {
 
 /** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
 async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined, note = ''): Promise<true> {
-  const { headers } = await client.put(`/v1/agent/service/deregister/${pathSegment(id)}`, { node })
+  const response = await client.put(`/v1/agent/service/deregister/${pathSegment(id)}`, { node })
   io.out(`Deregistered service: ${id}\n`)
   io.err(note)
-  const warning = headers['x-muster-warning']
-  if (warning !== undefined) io.err(`  warning: ${String(warning)}\n`)
+  const warning = warningOf(response)
+  if (warning !== undefined) io.err(`  warning: ${warning}\n`)
   return true
 }
 

@@ -68,33 +68,29 @@ function pretty(
         ['Version', String(meta.Version)],
       ].map(indent),
     ),
-    table(
-      [
-        ['Type', 'Count', 'Size'],
-        ['----', '----', '----'],
-        ...types.map(({ type, count, size }) => [type, String(count), formatSize(size)]),
-        ['----', '----', '----'],
-        ['Total', '', formatSize(total(types))],
-      ].map(indent),
+    sizeTable(
+      'Type',
+      types.map(one => ({ ...one, name: one.type })),
     ),
   ]
-  if (keys !== undefined) {
+  if (keys !== undefined)
     parts.push(
-      table(
-        [
-          ['Key Name', 'Count', 'Size'],
-          ['----', '----', '----'],
-          ...keys.map(({ prefix, count, size }) => [prefix, String(count), formatSize(size)]),
-          ['----', '----', '----'],
-          ['Total', '', formatSize(total(keys))],
-        ].map(indent),
-        { width },
+      sizeTable(
+        'Key Name',
+        keys.map(one => ({ ...one, name: one.prefix })),
+        width,
       ),
     )
-  }
   if (notRestored.length > 0)
     parts.push([' muster does not restore:', ...notRestored.map(line => `   ${line}`), ''].join('\n'))
   return parts.join('\n')
+}
+
+function sizeTable(title: string, rows: readonly { name: string; count: number; size: number }[], width?: number) {
+  const rule = ['----', '----', '----']
+  const cells = rows.map(({ name, count, size }) => [name, String(count), formatSize(size)])
+  const all = [[title, 'Count', 'Size'], rule, ...cells, rule, ['Total', '', formatSize(total(rows))]]
+  return table(all.map(indent), { width })
 }
 
 function summaryJson(saved: SavedState, keys: KvTotals, notRestored: readonly string[] | undefined): object {

@@ -1,5 +1,5 @@
 import fs from 'node:fs/promises'
-import { unexpected } from '../../api-client/response.js'
+import { warningOf, successful } from '../../api-client/response.js'
 import { checkArchive } from '../../backup/index.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
@@ -48,10 +48,9 @@ export const command: CliCommand = {
         throw io.interrupted.aborted ? interruptedError() : explainLostConnection(error)
       })
       .finally(() => archive.destroy())
-    if (response.status !== 200) throw unexpected(response)
+    const notes = warningOf(successful(response))?.split(' | ') ?? []
     io.out('Restored snapshot\n')
-    const notes = response.headers['x-muster-warning']
-    if (typeof notes === 'string') for (const note of notes.split(' | ')) io.err(`  note: ${note}\n`)
+    for (const note of notes) io.err(`  note: ${note}\n`)
     return 0
   },
 }

@@ -1,4 +1,4 @@
-import { unexpected } from '../../api-client/response.js'
+import { jsonOf } from '../../api-client/response.js'
 import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
@@ -8,8 +8,7 @@ import type { ApiClient } from '../api/client.js'
 /** Reads the fleet status. An incomplete status is an error, since a deployment would seem to have passed. */
 export async function requestStatus(client: ApiClient, query: ApiQuery, signal?: AbortSignal): Promise<FleetStatus> {
   const response = await client.request('GET', '/v1/status/fleet', query, undefined, signal)
-  if (response.status !== 200 && response.status !== 404) throw unexpected(response)
-  const status = response.status === 200 ? (JSON.parse(response.body) as Partial<FleetStatus>) : {}
+  const status = response.status === 404 ? {} : jsonOf<Partial<FleetStatus>>(response)
   if (status.Unverified === undefined)
     throw new MusterError('CLI_ANSWER', 'the agent or its server cannot show the status of the fleet', {
       status: 404,

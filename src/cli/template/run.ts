@@ -41,9 +41,7 @@ export const command: CliCommand = {
     if (settings.dry) io.exitOnClosedOutput?.()
     else io.detachOutput?.()
     const connection = await connectionOf(settings.flags, io)
-    const files = new ProcessFiles(text => {
-      io.err(text)
-    })
+    const files = new ProcessFiles(io.err)
     try {
       files.update(settings.log, settings.pidFile)
       const runner = new TemplateCommandRunner(settings, connection, {

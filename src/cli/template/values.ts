@@ -4,9 +4,9 @@ import type { Signal, RunSettings, LogSettings, ExecSettings } from '../../consu
 import { defaultRetry, type RetryPolicy } from '../../consumers/template/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { parseDuration } from '../../lib/time/duration.js'
 import { maxTimerMs, timerDelay } from '../../lib/async/clock.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
+import { flagDuration } from '../input/flag-values.js'
 
 /* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
 
@@ -21,10 +21,7 @@ function signalOf(flags: ParsedFlags, name: string): Signal | undefined {
 }
 
 function durationOf(flags: ParsedFlags, name: string, defaultValue: number): number {
-  const text = flagValue(flags, name)
-  const value = text === undefined ? defaultValue : (parseDuration(text) ?? -1)
-  if (value >= 0) return timerDelay(value)
-  throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
+  return timerDelay(flagDuration(flags, name, { isAllowed: ms => ms >= 0, hint: 'write e.g. 10s' }) ?? defaultValue)
 }
 
 export function signalsOf(flags: ParsedFlags, hasChild: boolean): RunSettings['signals'] {

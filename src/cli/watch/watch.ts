@@ -1,6 +1,6 @@
 import { unexpected } from '../../api-client/response.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { openInput } from '../../lib/process/pipes.js'
 import { jsonText } from '../../lib/json/write.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
@@ -17,6 +17,7 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { watchRequest } from '../api/watch-request.js'
 import type { CliCommand } from '../command.js'
+import { flagIsOn } from '../input/flag-values.js'
 import { printJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { commandClock } from '../../lib/async/clock.js'
@@ -127,7 +128,7 @@ function queryOf(flags: ParsedFlags): WatchQuery {
 
 async function watch(client: ApiClient, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
   const argv = flags.positional
-  const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
+  const shell = flagIsOn(flags, 'shell')
   if (argv.length > 0) io.detachOutput?.()
   let hasResponded = false
   const live = liveQuery(query, {

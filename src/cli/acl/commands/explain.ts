@@ -7,7 +7,7 @@ import { agentFlags, selectorFlag } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { describeBinding } from '../../../model/acl/node-binding.js'
-import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+import { formatFlag, printJson, wantsJson, asLines } from '../../output/format.js'
 
 export const command: CliCommand = {
   usage: 'acl explain [options] RESOURCE[:NAME] read|list|write',
@@ -49,12 +49,7 @@ export const command: CliCommand = {
       })
       isAllowed = result.Allow
       if (isJson) printJson(io, result)
-      else
-        io.out(
-          explanation(result)
-            .map(line => `${line}\n`)
-            .join(''),
-        )
+      else io.out(asLines(explanation(result)))
     })
     return code === 0 && !isAllowed ? 2 : code
   },

@@ -1,8 +1,7 @@
-import { successful } from '../../../api-client/response.js'
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { translateLegacyRules } from '../../../policy/index.js'
-import { accessorOf, resolveId } from '../api.js'
+import { accessorOf, resolveId, translatedRules } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
@@ -37,8 +36,7 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const id =
         accessor === undefined ? await accessorOf(client, secret ?? '') : await resolveId(client, 'token', accessor)
-      const response = successful(await client.request('GET', `/v1/acl/rules/translate/${id}`))
-      io.out(`${response.body}\n`)
+      io.out(`${await translatedRules(client, id)}\n`)
     })
   },
 }

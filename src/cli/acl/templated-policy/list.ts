@@ -3,7 +3,7 @@ import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
-import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+import { formatFlag, printJson, wantsJson, asLines } from '../../output/format.js'
 
 export const command: CliCommand = {
   usage: 'acl templated-policy list [options]',
@@ -16,12 +16,6 @@ export const command: CliCommand = {
       const client = await ApiClient.connect(flags, io)
       const all = await client.get<Readonly<Record<string, PolicyTemplateJson>>>('/v1/acl/templated-policies')
       if (isJson) printJson(io, all)
-      else
-        io.out(
-          Object.keys(all)
-            .sort()
-            .map(name => `${name}\n`)
-            .join(''),
-        )
+      else io.out(asLines(Object.keys(all).sort()))
     }),
 }

@@ -1,6 +1,7 @@
 import type { TokenJson } from '../../../model/api/acl.js'
-import { agentIdentity, prepareAgentTokens } from '../../acl/agent-token-specs.js'
+import { prepareAgentTokens } from '../../acl/agent-token-specs.js'
 import { putObject } from '../../acl/api.js'
+import { agentIdentity } from '../../api/agent-self.js'
 import type { ApiClient } from '../../api/client.js'
 import type { InitTokens } from './init-file.js'
 

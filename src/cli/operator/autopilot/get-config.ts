@@ -1,8 +1,9 @@
-import { autopilotConfiguration } from './config.js'
+import type { AutopilotConfigurationJson } from '../../../model/api/operator.js'
+import { autopilotPath } from './config.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
-import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+import { formatFlag, printJson, wantsJson, asLines } from '../../output/format.js'
 
 export const command: CliCommand = {
   usage: 'operator autopilot get-config [options]',
@@ -12,13 +13,13 @@ export const command: CliCommand = {
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const config = await autopilotConfiguration(await ApiClient.connect(flags, io))
+    const config = await (await ApiClient.connect(flags, io)).get<AutopilotConfigurationJson>(autopilotPath)
     if (json) {
       printJson(io, config)
       return 0
     }
     io.out(
-      [
+      asLines([
         `CleanupDeadServers = ${config.CleanupDeadServers}`,
         `LastContactThreshold = ${config.LastContactThreshold}`,
         `MaxTrailingLogs = ${config.MaxTrailingLogs}`,
@@ -27,9 +28,7 @@ export const command: CliCommand = {
         `RedundancyZoneTag = ${JSON.stringify(config.RedundancyZoneTag)}`,
         `DisableUpgradeMigration = ${config.DisableUpgradeMigration}`,
         `UpgradeVersionTag = ${JSON.stringify(config.UpgradeVersionTag)}`,
-      ]
-        .map(line => `${line}\n`)
-        .join(''),
+      ]),
     )
     return 0
   },

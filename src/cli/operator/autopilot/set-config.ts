@@ -1,6 +1,6 @@
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../../lib/process/flags.js'
 import type { AutopilotConfigurationJson } from '../../../model/api/operator.js'
-import { autopilotConfiguration, autopilotPath } from './config.js'
+import { autopilotPath } from './config.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
@@ -69,7 +69,7 @@ export const command: CliCommand = {
   rejectsArguments: 'specify each setting as a flag, such as -min-quorum=3',
   async run(flags, io) {
     const client = await ApiClient.connect(flags, io)
-    const current = await autopilotConfiguration(client)
+    const current = await client.get<AutopilotConfigurationJson>(autopilotPath)
     const { body } = await client.put(
       autopilotPath,
       { cas: String(current.ModifyIndex) },

@@ -6,8 +6,8 @@ import type { AutopilotStateJson, ServerStateJson } from '../../../model/api/ope
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
-import { waitTime } from '../../input/wait-flag.js'
-import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+import { waitTime } from '../../input/flag-values.js'
+import { formatFlag, printJson, wantsJson, asLines } from '../../output/format.js'
 
 const pollMs = 250
 
@@ -84,7 +84,7 @@ const areHealthyVoters = ({ Healthy, Voters, Servers }: AutopilotStateJson): boo
   Healthy && Voters.length === Object.keys(Servers).length
 
 const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: AutopilotStateJson): string =>
-  [
+  asLines([
     `Healthy:           ${Healthy}`,
     `Failure Tolerance: ${FailureTolerance}`,
     `Leader:            ${Leader}`,
@@ -94,9 +94,7 @@ const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: Autopilo
     ...Object.values(Servers)
       .sort((a, b) => (a.ID < b.ID ? -1 : 1))
       .flatMap(serverLines),
-  ]
-    .map(line => `${line}\n`)
-    .join('')
+  ])
 
 const serverLines = (server: ServerStateJson): string[] => [
   `   ${server.ID}`,
