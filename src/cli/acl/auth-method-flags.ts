@@ -1,12 +1,11 @@
 import { errorMessage } from '../../lib/errors.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import type { AuthMethodJson } from '../../model/api/acl.js'
 import { readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
 import { parseUserJson } from '../input/parse-json.js'
 import { aclCommandError } from './command-errors.js'
-import { stringFlag } from './flags.js'
 
 export const authMethodFlags: readonly FlagSpec[] = [
   stringFlag('name', 'NAME', 'name of the auth method (required)'),

@@ -1,7 +1,7 @@
-import { flagIsSet } from '../../lib/process/flags.js'
+import { flagIsSet, stringFlag } from '../../lib/process/flags.js'
 import type { AuthMethodJson } from '../../model/api/acl.js'
 import { authMethodFlags, authMethodFromFlags } from './auth-method-flags.js'
-import { nameFlag, noMergeFlag, stringFlag } from './flags.js'
+import { nameFlag, noMergeFlag } from './flags.js'
 import { authMethodEntry, authMethodLines } from './format-objects.js'
 import {
   createCommand,

@@ -1,6 +1,5 @@
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { aclCommandError } from './command-errors.js'
-import { stringFlag } from './flags.js'
 
 export const bindingRuleFlags: readonly FlagSpec[] = [
   stringFlag('description', 'TEXT', 'description of the binding rule'),

@@ -1,8 +1,8 @@
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import type { BindingRuleJson } from '../../model/api/acl.js'
 import { resolveId } from './api.js'
 import { bindingRuleFlags, bindingRuleFromFlags } from './binding-rule-flags.js'
-import { idFlag, noMergeFlag, selectorFlag, stringFlag } from './flags.js'
+import { idFlag, noMergeFlag } from './flags.js'
 import { bindingRuleEntry, bindingRuleLines } from './format-objects.js'
 import {
   createCommand,

@@ -1,4 +1,4 @@
-import { flagIsSet, type ParsedFlags, type FlagSpec } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import type {
   AclObjectJson,
@@ -10,7 +10,7 @@ import type {
 import { printJson, wantsJson, asLines } from '../output/format.js'
 import type { Io } from '../output/io.js'
 
-export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show indexes and hashes too' }
+export const metaFlag: FlagSpec = boolFlag('meta', 'show indexes and hashes too')
 
 export type Pair = readonly [name: string, value: string | undefined]
 

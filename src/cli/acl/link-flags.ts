@@ -7,7 +7,7 @@ import type {
 } from '../../model/api/acl.js'
 import { readNodeIdentity, readServiceIdentity } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { SyntaxProblemError } from '../../lib/syntax/syntax-problem.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../lib/hcl/parser.js'
@@ -29,13 +29,8 @@ export const linkLists = [
   'TemplatedPolicies',
 ] as const satisfies readonly (keyof FlagLinks)[]
 
-const repeatableFlag = (name: string, placeholder: string, help: string): FlagSpec => ({
-  name,
-  type: 'string',
-  placeholder,
-  help: `${help}; may be given more than once`,
-  repeatable: true,
-})
+const repeatableFlag = (name: string, placeholder: string, help: string): FlagSpec =>
+  stringFlag(name, placeholder, `${help}; may be given more than once`, { repeatable: true })
 
 /** An empty prefix would select the only policy or role that exists. */
 const idLinkFlag = (noun: string): FlagSpec => ({
@@ -49,19 +44,13 @@ export const grantFlags: readonly FlagSpec[] = [
   repeatableFlag('policy-name', 'NAME', 'name of a policy'),
   repeatableFlag('service-identity', 'NAME[:DC,DC]', 'service identity, optionally limited to some datacenters'),
   repeatableFlag('node-identity', 'NAME:DC', 'node identity, for the agent on that node'),
-  {
-    name: 'templated-policy',
-    type: 'string',
-    placeholder: 'NAME',
-    help: 'name of a policy template, e.g. builtin/dns; set its variables with -var',
-  },
+  stringFlag('templated-policy', 'NAME', 'name of a policy template, e.g. builtin/dns; set its variables with -var'),
   repeatableFlag('var', 'NAME:VALUE', 'variable for -templated-policy, e.g. name:web'),
-  {
-    name: 'templated-policy-file',
-    type: 'string',
-    placeholder: 'FILE',
-    help: 'file with templated policies, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
-  },
+  stringFlag(
+    'templated-policy-file',
+    'FILE',
+    'file with templated policies, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
+  ),
 ]
 
 /** The flags with which an update adds to the templated policies, or replaces only them. */

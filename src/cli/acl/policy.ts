@@ -1,10 +1,10 @@
 import { errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type FlagSpec } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 import type { PolicyJson } from '../../model/api/acl.js'
 import { readDataText } from '../input/data-argument.js'
 import { accessorOf, idFromFlags, putPolicy, resolveId, translatedRules } from './api.js'
 import { aclCommandError } from './command-errors.js'
-import { boolFlag, idFlag, nameFlag, noMergeFlag, stringFlag } from './flags.js'
+import { idFlag, nameFlag, noMergeFlag } from './flags.js'
 import { policyEntry, printPolicy } from './format-objects.js'
 import {
   createCommand,
@@ -30,10 +30,9 @@ const policy: ObjectKind<PolicyJson> = {
 const contentFlags: readonly FlagSpec[] = [
   stringFlag('description', 'TEXT', 'description of the policy'),
   stringFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
-  {
-    ...stringFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
+  stringFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once', {
     repeatable: true,
-  },
+  }),
 ]
 
 export const commands = {

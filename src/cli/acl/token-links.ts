@@ -1,7 +1,6 @@
-import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
 import type { TokenJson } from '../../model/api/acl.js'
 import { grantFlags, hasNoLinks, linkLists, linksFromFlags, roleFlags, type FlagLinks } from './link-flags.js'
-import { boolFlag } from './flags.js'
 import { mergedLinks, withTemplateUpdates, type LinkList } from './merge.js'
 import type { CommandContext } from './object-commands.js'
 

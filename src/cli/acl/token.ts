@@ -1,13 +1,13 @@
 import path from 'node:path'
 import { errorMessage } from '../../lib/errors.js'
 import { replaceSecretFile } from '../../lib/fs/durable-files.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import type { TokenJson, ExpandedTokenJson } from '../../model/api/acl.js'
 import type { ApiClient } from '../api/client.js'
 import { putObject, readObject, resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import { expandedLines } from './expanded-token.js'
-import { boolFlag, stringFlag, tokenIdFlag } from './flags.js'
+import { tokenIdFlag } from './flags.js'
 import { printObjects } from './format-fields.js'
 import { tokenEntry, tokenLines } from './format-objects.js'
 import { grantFlags, hasNoLinks, linksFromFlags, roleFlags, templateUpdateFlags } from './link-flags.js'
@@ -45,10 +45,9 @@ export const commands = {
       stringFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
       stringFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
       boolFlag('local', 'valid in this datacenter only'),
-      {
-        ...stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+      stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)', {
         rejectsEmpty: true,
-      },
+      }),
       stringFlag(
         'token-sink-file',
         'FILE',

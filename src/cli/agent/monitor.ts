@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -13,8 +13,8 @@ export const command: CliCommand = {
     ['muster monitor -log-level=trace -log-json', 'everything, as JSON'],
   ],
   flags: [
-    { name: 'log-level', type: 'string', placeholder: 'LEVEL', help: 'trace, debug, info, warn or err (default info)' },
-    { name: 'log-json', type: 'bool', help: 'print one JSON object per line' },
+    stringFlag('log-level', 'LEVEL', 'trace, debug, info, warn or err (default info)'),
+    boolFlag('log-json', 'print one JSON object per line'),
     ...clientFlags,
   ],
   rejectsArguments: 'select a level with -log-level=LEVEL',

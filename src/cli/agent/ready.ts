@@ -1,6 +1,6 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
 import { tryParseJson, fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
@@ -39,14 +39,9 @@ export const command: CliCommand = {
     ['muster ready -level=serving', 'does it serve DNS and stale reads?'],
   ],
   flags: [
-    { name: 'wait', type: 'string', placeholder: 'DURATION', help: 'how long to wait (default 0s: check once)' },
-    {
-      name: 'level',
-      type: 'string',
-      placeholder: 'started|serving|writable',
-      help: 'required readiness level (default writable)',
-    },
-    { name: 'quiet', type: 'bool', help: 'print nothing; only set the exit code' },
+    stringFlag('wait', 'DURATION', 'how long to wait (default 0s: check once)'),
+    stringFlag('level', 'started|serving|writable', 'required readiness level (default writable)'),
+    boolFlag('quiet', 'print nothing; only set the exit code'),
     formatFlag,
     ...clientFlags,
   ],

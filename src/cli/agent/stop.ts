@@ -1,4 +1,4 @@
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -13,11 +13,10 @@ export const command: CliCommand = {
     ['muster stop -restart', 'after an upgrade, without interrupting its services'],
   ],
   flags: [
-    {
-      name: 'restart',
-      type: 'bool',
-      help: 'stop as SIGUSR2 does: the node stays in the catalog for restart_grace, and the agent exits with code 1, so that its service manager starts it again',
-    },
+    boolFlag(
+      'restart',
+      'stop as SIGUSR2 does: the node stays in the catalog for restart_grace, and the agent exits with code 1, so that its service manager starts it again',
+    ),
     ...clientFlags,
   ],
   rejectsArguments: true,

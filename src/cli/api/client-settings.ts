@@ -3,7 +3,7 @@ import path from 'node:path'
 import { decodeText } from '../../lib/text/decode-text.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
 import type { tlsFileErrorCodes, KeyMaterial } from '../../lib/tls/index.js'
@@ -37,40 +37,33 @@ export interface ClientSettings {
 
 /** Flags accepted by every command that connects to an agent. */
 export const clientFlags: readonly FlagSpec[] = [
-  {
-    name: 'http-addr',
-    type: 'string',
-    placeholder: 'ADDRESS',
-    help: 'agent address: host:port, http(s)://host:port or unix:///path (default 127.0.0.1:8500; MUSTER_HTTP_ADDR, CONSUL_HTTP_ADDR)',
-  },
-  { name: 'token', type: 'string', placeholder: 'TOKEN', help: 'ACL token (MUSTER_HTTP_TOKEN, CONSUL_HTTP_TOKEN)' },
-  {
-    name: 'token-file',
-    type: 'string',
-    placeholder: 'FILE',
-    help: 'file that contains the ACL token (MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE); overrides -token',
-  },
-  { name: 'ca-file', type: 'string', placeholder: 'FILE', help: "PEM file with the CA of the agent's certificate" },
-  { name: 'ca-path', type: 'string', placeholder: 'DIR', help: 'directory of PEM files with CA certificates' },
-  { name: 'client-cert', type: 'string', placeholder: 'FILE', help: 'PEM file with the client certificate' },
-  { name: 'client-key', type: 'string', placeholder: 'FILE', help: 'PEM file with the client key' },
-  { name: 'tls-server-name', type: 'string', placeholder: 'NAME', help: "name to expect in the agent's certificate" },
+  stringFlag(
+    'http-addr',
+    'ADDRESS',
+    'agent address: host:port, http(s)://host:port or unix:///path (default 127.0.0.1:8500; MUSTER_HTTP_ADDR, CONSUL_HTTP_ADDR)',
+  ),
+  stringFlag('token', 'TOKEN', 'ACL token (MUSTER_HTTP_TOKEN, CONSUL_HTTP_TOKEN)'),
+  stringFlag(
+    'token-file',
+    'FILE',
+    'file that contains the ACL token (MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE); overrides -token',
+  ),
+  stringFlag('ca-file', 'FILE', "PEM file with the CA of the agent's certificate"),
+  stringFlag('ca-path', 'DIR', 'directory of PEM files with CA certificates'),
+  stringFlag('client-cert', 'FILE', 'PEM file with the client certificate'),
+  stringFlag('client-key', 'FILE', 'PEM file with the client key'),
+  stringFlag('tls-server-name', 'NAME', "name to expect in the agent's certificate"),
 ]
 
 export const serverFlags: readonly FlagSpec[] = [
-  { name: 'datacenter', type: 'string', placeholder: 'NAME', help: "datacenter to query (default: the agent's)" },
-  { name: 'stale', type: 'bool', help: 'allow any server to respond, even without a leader' },
+  stringFlag('datacenter', 'NAME', "datacenter to query (default: the agent's)"),
+  boolFlag('stale', 'allow any server to respond, even without a leader'),
 ]
 
 /** Consul Enterprise tenancy flags. They are sent to the agent, which rejects them. */
 export const tenancyFlags: readonly FlagSpec[] = [
-  {
-    name: 'namespace',
-    type: 'string',
-    placeholder: 'NAME',
-    help: 'Consul Enterprise only; any value is rejected (MUSTER_NAMESPACE, CONSUL_NAMESPACE)',
-  },
-  { name: 'partition', type: 'string', placeholder: 'NAME', help: 'Consul Enterprise only; any value is rejected' },
+  stringFlag('namespace', 'NAME', 'Consul Enterprise only; any value is rejected (MUSTER_NAMESPACE, CONSUL_NAMESPACE)'),
+  stringFlag('partition', 'NAME', 'Consul Enterprise only; any value is rejected'),
 ]
 
 /** Flag groups shared by many commands, with their headings in the reference. */

@@ -1,6 +1,6 @@
 import type { ApiQuery } from '../../api-client/types.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
-import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import type { NodeJson } from '../../model/api/catalog.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -27,22 +27,11 @@ export const command: CliCommand = {
     ['muster catalog nodes -node-meta=rack=r1 -detailed', 'filter by metadata and show all details'],
   ],
   flags: [
-    { name: 'detailed', type: 'bool', help: 'show the full ID, tagged addresses and metadata' },
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only nodes that match the filter expression' },
-    {
-      name: 'near',
-      type: 'string',
-      placeholder: 'NODE',
-      help: 'sort by round-trip time from this node (_agent: the node of the agent)',
-    },
-    {
-      name: 'node-meta',
-      type: 'string',
-      repeatable: true,
-      placeholder: 'KEY=VALUE',
-      help: 'only nodes with this metadata; repeatable',
-    },
-    { name: 'service', type: 'string', ...selectsOne, placeholder: 'NAME', help: 'only nodes that run this service' },
+    boolFlag('detailed', 'show the full ID, tagged addresses and metadata'),
+    stringFlag('filter', 'EXPRESSION', 'only nodes that match the filter expression'),
+    stringFlag('near', 'NODE', 'sort by round-trip time from this node (_agent: the node of the agent)'),
+    stringFlag('node-meta', 'KEY=VALUE', 'only nodes with this metadata; repeatable', { repeatable: true }),
+    selectorFlag('service', 'NAME', 'only nodes that run this service'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import type { ServiceJson } from '../../model/api/catalog.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
@@ -18,21 +18,9 @@ export const command: CliCommand = {
     ['muster catalog services -node=n1', 'the services on one node'],
   ],
   flags: [
-    {
-      name: 'node',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NAME',
-      help: 'only services on this node (name or ID)',
-    },
-    {
-      name: 'node-meta',
-      type: 'string',
-      repeatable: true,
-      placeholder: 'KEY=VALUE',
-      help: 'only services on nodes with this metadata; repeatable',
-    },
-    { name: 'tags', type: 'bool', help: 'show the tags too' },
+    selectorFlag('node', 'NAME', 'only services on this node (name or ID)'),
+    stringFlag('node-meta', 'KEY=VALUE', 'only services on nodes with this metadata; repeatable', { repeatable: true }),
+    boolFlag('tags', 'show the tags too'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

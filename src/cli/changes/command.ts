@@ -3,7 +3,7 @@ import type { ApiQuery } from '../../api-client/types.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable, printableLines } from '../../lib/text/printable.js'
 import type { ChangeLogJson } from '../../model/api/changes.js'
 import { ApiClient } from '../api/client.js'
@@ -34,37 +34,20 @@ export const command: CliCommand = {
     ['muster changes -follow -format=json', 'one JSON object per line, as changes happen'],
   ],
   flags: [
-    {
-      name: 'service',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NAME',
-      help: 'only this service, and the nodes that had it',
-    },
-    { name: 'node', type: 'string', ...selectsOne, placeholder: 'NAME', help: 'only this node, and what is on it' },
-    {
-      name: 'key',
-      type: 'string',
+    selectorFlag('service', 'NAME', 'only this service, and the nodes that had it'),
+    selectorFlag('node', 'NAME', 'only this node, and what is on it'),
+    stringFlag('key', 'PREFIX', 'only keys with this prefix, if `change_log.key_prefixes` covers them', {
       rejectsSecond: true,
-      placeholder: 'PREFIX',
-      help: 'only keys with this prefix, if `change_log.key_prefixes` covers them',
-    },
-    {
-      name: 'accessor',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'ID',
-      help: 'only changes by or of the token with this accessor ID or ID prefix',
-    },
-    {
-      name: 'since',
-      type: 'string',
-      placeholder: 'TIME',
-      help: 'only later changes: an age (`2h`, `7d`), a day (`today`), a local time (`03:12`, `2026-01-31 03:12`), a time with a zone, or Unix time',
-    },
-    { name: 'until', type: 'string', placeholder: 'TIME', help: 'only earlier changes, in the same forms' },
-    { name: 'limit', type: 'string', placeholder: 'N', help: 'show the newest N changes (default 100, at most 10000)' },
-    { name: 'follow', type: 'bool', help: 'keep printing new changes until Ctrl-C' },
+    }),
+    selectorFlag('accessor', 'ID', 'only changes by or of the token with this accessor ID or ID prefix'),
+    stringFlag(
+      'since',
+      'TIME',
+      'only later changes: an age (`2h`, `7d`), a day (`today`), a local time (`03:12`, `2026-01-31 03:12`), a time with a zone, or Unix time',
+    ),
+    stringFlag('until', 'TIME', 'only earlier changes, in the same forms'),
+    stringFlag('limit', 'N', 'show the newest N changes (default 100, at most 10000)'),
+    boolFlag('follow', 'keep printing new changes until Ctrl-C'),
     formatFlag,
     ...clientFlags,
     ...serverFlags.filter(({ name }) => name === 'datacenter'),

@@ -1,6 +1,6 @@
 import { jsonOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue, selectsOne } from '../../lib/process/flags.js'
+import { flagValue, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import type { EventJson } from '../../model/api/data.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -16,28 +16,10 @@ export const command: CliCommand = {
     ['muster event -name=restart -service=web -tag=blue', 'to agents that run the service with that tag'],
   ],
   flags: [
-    { name: 'name', type: 'string', placeholder: 'NAME', help: 'name of the event (required)' },
-    {
-      name: 'node',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'REGEXP',
-      help: 'only for agents whose node name matches',
-    },
-    {
-      name: 'service',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'REGEXP',
-      help: 'only for agents that run a service whose id matches',
-    },
-    {
-      name: 'tag',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'REGEXP',
-      help: 'with -service: only where one of its tags matches',
-    },
+    stringFlag('name', 'NAME', 'name of the event (required)'),
+    selectorFlag('node', 'REGEXP', 'only for agents whose node name matches'),
+    selectorFlag('service', 'REGEXP', 'only for agents that run a service whose id matches'),
+    selectorFlag('tag', 'REGEXP', 'with -service: only where one of its tags matches'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

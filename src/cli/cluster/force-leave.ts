@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -14,8 +14,8 @@ export const command: CliCommand = {
     ['muster force-leave -prune n3', 'also remove it from the member list'],
   ],
   flags: [
-    { name: 'prune', type: 'bool', help: 'remove the member from the member list' },
-    { name: 'wan', type: 'bool', help: 'look only among the WAN members, named NODE.DATACENTER' },
+    boolFlag('prune', 'remove the member from the member list'),
+    boolFlag('wan', 'look only among the WAN members, named NODE.DATACENTER'),
     ...clientFlags,
   ],
   async run(flags, io) {

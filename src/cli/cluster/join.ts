@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, stringFlag } from '../../lib/process/flags.js'
 import { isJoinString } from '../../model/acl/join-string.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -22,13 +22,12 @@ export const command: CliCommand = {
     ['muster join -wan 192.0.2.1', 'join this server to the servers of another datacenter'],
   ],
   flags: [
-    { name: 'wan', type: 'bool', help: 'join servers of another datacenter, at their WAN port' },
-    {
-      name: 'wait',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'with a token: how long to wait for a server, and then until the agent is ready (default 1m)',
-    },
+    boolFlag('wan', 'join servers of another datacenter, at their WAN port'),
+    stringFlag(
+      'wait',
+      'DURATION',
+      'with a token: how long to wait for a server, and then until the agent is ready (default 1m)',
+    ),
     ...clientFlags,
   ],
   async run(flags, io) {

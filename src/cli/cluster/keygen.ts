@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../lib/process/flags.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
@@ -14,12 +14,11 @@ export const command: CliCommand = {
     ['muster keygen -join - < key', 'read the key from a file so that it does not appear in the process list'],
   ],
   flags: [
-    {
-      name: 'join',
-      type: 'string',
-      placeholder: 'KEY',
-      help: 'print the join key that client agents can use instead of this key; - reads it from stdin, @FILE from a file',
-    },
+    stringFlag(
+      'join',
+      'KEY',
+      'print the join key that client agents can use instead of this key; - reads it from stdin, @FILE from a file',
+    ),
   ],
   rejectsArguments: 'to derive a join key from a key, write -join=KEY',
   async run(flags, io) {

@@ -1,7 +1,7 @@
 import { successful, warningOf } from '../../api-client/response.js'
 import type { ApiQuery } from '../../api-client/types.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, intFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import type { JoinTokenJson } from '../../model/api/acl.js'
 import type { KeyringPoolJson } from '../../model/api/operator.js'
@@ -27,23 +27,13 @@ export const command: CliCommand = {
     ['muster keyring -use="$KEY"', 'make it the primary key'],
   ],
   flags: [
-    { name: 'list', type: 'bool', help: 'list all keys' },
-    { name: 'list-primary', type: 'bool', help: 'list the primary keys' },
-    { name: 'install', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'add a key' },
-    { name: 'use', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'encrypt with this key from now on' },
-    {
-      name: 'remove',
-      type: 'string',
-      rejectsSecond: true,
-      placeholder: 'KEY',
-      help: 'remove a key that is not in use',
-    },
-    {
-      name: 'relay-factor',
-      type: 'int',
-      help: 'for Consul API compatibility: number of nodes that relay each response, 0 to 5',
-    },
-    { name: 'local-only', type: 'bool', help: 'with -list: query only this datacenter' },
+    boolFlag('list', 'list all keys'),
+    boolFlag('list-primary', 'list the primary keys'),
+    stringFlag('install', 'KEY', 'add a key', { rejectsSecond: true }),
+    stringFlag('use', 'KEY', 'encrypt with this key from now on', { rejectsSecond: true }),
+    stringFlag('remove', 'KEY', 'remove a key that is not in use', { rejectsSecond: true }),
+    intFlag('relay-factor', 'for Consul API compatibility: number of nodes that relay each response, 0 to 5'),
+    boolFlag('local-only', 'with -list: query only this datacenter'),
     formatFlag,
     ...clientFlags,
   ],

@@ -1,7 +1,7 @@
 import { warningOf } from '../../api-client/response.js'
 import { MusterError } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { addTo } from '../../lib/data/grouped.js'
 import type { MemberJson } from '../../model/api/agent.js'
 import { buildOf } from '../../version.js'
@@ -30,21 +30,11 @@ export const command: CliCommand = {
     ['muster members -format=json', 'for scripts, in the format of /v1/agent/members'],
   ],
   flags: [
-    { name: 'detailed', type: 'bool', help: 'show every tag' },
-    { name: 'status', type: 'string', placeholder: 'REGEXP', help: 'only members whose status matches (default .*)' },
-    {
-      name: 'filter',
-      type: 'string',
-      placeholder: 'EXPRESSION',
-      help: 'only members that match, e.g. Tags.role == consul',
-    },
-    { name: 'wan', type: 'bool', help: 'list the members of the WAN pool' },
-    {
-      name: 'segment',
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'only members of this network segment (default: all)',
-    },
+    boolFlag('detailed', 'show every tag'),
+    stringFlag('status', 'REGEXP', 'only members whose status matches (default .*)'),
+    stringFlag('filter', 'EXPRESSION', 'only members that match, e.g. Tags.role == consul'),
+    boolFlag('wan', 'list the members of the WAN pool'),
+    stringFlag('segment', 'NAME', 'only members of this network segment (default: all)'),
     formatFlag,
     ...clientFlags,
   ],

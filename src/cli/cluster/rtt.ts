@@ -1,7 +1,7 @@
 import type { NodeCoordinateJson, DatacenterCoordinatesJson } from '../../model/api/catalog.js'
 import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { agentIdentity } from '../api/agent-self.js'
 import { ApiClient } from '../api/client.js'
@@ -20,7 +20,7 @@ export const command: CliCommand = {
     ['muster rtt -wan s1.dc1 s1.dc2', 'between servers of two datacenters'],
   ],
   flags: [
-    { name: 'wan', type: 'bool', help: 'use WAN coordinates; specify servers as NODE.DATACENTER' },
+    boolFlag('wan', 'use WAN coordinates; specify servers as NODE.DATACENTER'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

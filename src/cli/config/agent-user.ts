@@ -3,18 +3,17 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Diagnostic, Settings, Validation } from '../../config/index.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
-import type { FlagSpec } from '../../lib/process/flags.js'
+import { stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
 
 /** The configuration directory and the user of the packages. */
 export const packaged = { configDir: platform.locations.configDir, user: platform.locations.serviceUser } as const
 
-export const userFlag: FlagSpec = {
-  name: 'user',
-  type: 'string',
-  placeholder: 'NAME',
-  help: 'report files that this user cannot read; needs root (default: muster, or _muster on macOS, for /etc/muster; otherwise the owner of data_dir)',
-}
+export const userFlag: FlagSpec = stringFlag(
+  'user',
+  'NAME',
+  'report files that this user cannot read; needs root (default: muster, or _muster on macOS, for /etc/muster; otherwise the owner of data_dir)',
+)
 
 interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'keySources' | 'settings'> {
   /** The paths on the command line. */

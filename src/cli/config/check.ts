@@ -17,7 +17,7 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
 import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
-import { flagValue, type FlagSpec } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { CliCommand } from '../command.js'
@@ -48,12 +48,11 @@ interface CheckRunRow {
   readonly Output: string
 }
 
-const advertiseFlag: FlagSpec = {
-  name: 'advertise',
-  type: 'string',
-  placeholder: 'ADDRESS',
-  help: "the node's address, for checks that follow their service (default: the one that an agent would choose with these files)",
-}
+const advertiseFlag: FlagSpec = stringFlag(
+  'advertise',
+  'ADDRESS',
+  "the node's address, for checks that follow their service (default: the one that an agent would choose with these files)",
+)
 
 export const command: CliCommand = {
   usage: 'check [options] PATH...',

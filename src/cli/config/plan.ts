@@ -1,5 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, selectsOne, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import {
+  boolFlag,
+  flagIsSet,
+  selectorFlag,
+  stringFlag,
+  type FlagSpec,
+  type ParsedFlags,
+} from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import type { TemplatePreviewJson } from '../../model/api/config.js'
@@ -12,33 +19,27 @@ import { getMusterOnly } from '../api/consul-agent.js'
 import type { Io } from '../output/io.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-const expandFlag: FlagSpec = {
-  name: 'config-expand-env',
-  type: 'bool',
-  help: 'replace references such as ${NAME} in OLD and NEW; without them, fail unless the agent replaces references, which it does with its own environment',
-}
+const expandFlag: FlagSpec = boolFlag(
+  'config-expand-env',
+  'replace references such as ${NAME} in OLD and NEW; without them, fail unless the agent replaces references, which it does with its own environment',
+)
 
 const layoutFlags: readonly FlagSpec[] = [
-  {
-    name: 'hosts',
-    type: 'string',
-    ...selectsOne,
-    placeholder: 'DIR',
-    help: 'compare each subdirectory of DIR as the configuration of a different agent; DIR is relative to OLD and NEW',
-  },
-  {
-    name: 'shared',
-    type: 'string',
-    repeatable: true,
-    rejectsEmpty: true,
-    placeholder: 'PATH',
-    help: "with -hosts, load this file or directory before each host's own; PATH is relative to OLD and NEW",
-  },
-  {
-    name: 'stages',
-    type: 'bool',
-    help: 'with -hosts or deploy.json5, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
-  },
+  selectorFlag(
+    'hosts',
+    'DIR',
+    'compare each subdirectory of DIR as the configuration of a different agent; DIR is relative to OLD and NEW',
+  ),
+  stringFlag(
+    'shared',
+    'PATH',
+    "with -hosts, load this file or directory before each host's own; PATH is relative to OLD and NEW",
+    { repeatable: true, rejectsEmpty: true },
+  ),
+  boolFlag(
+    'stages',
+    'with -hosts or deploy.json5, print only the order of a deployment, one line of hosts for each stage, and exit with 0 unless NEW has errors',
+  ),
 ]
 
 export const command: CliCommand = {

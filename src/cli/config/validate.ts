@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { decodeText } from '../../lib/text/decode-text.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { tryReadForDisplay } from '../../lib/fs/try-read-file.js'
 import {
   diagnosticText,
@@ -49,31 +49,15 @@ export const command: CliCommand = {
   ],
   interspersed: true,
   flags: [
-    {
-      name: 'config-format',
-      type: 'string',
-      placeholder: 'json|hcl',
-      help: 'parse every file in this format, regardless of its extension',
-    },
-    {
-      name: 'format',
-      type: 'string',
-      placeholder: Object.keys(reporters).join('|'),
-      help: 'output format for diagnostics (default text)',
-    },
-    { name: 'each', type: 'bool', help: 'validate each PATH on its own, as the configuration of a different agent' },
-    {
-      name: 'shared',
-      type: 'string',
-      repeatable: true,
-      placeholder: 'PATH',
-      help: 'load this file or directory before each PATH; implies -each',
-    },
+    stringFlag('config-format', 'json|hcl', 'parse every file in this format, regardless of its extension'),
+    stringFlag('format', Object.keys(reporters).join('|'), 'output format for diagnostics (default text)'),
+    boolFlag('each', 'validate each PATH on its own, as the configuration of a different agent'),
+    stringFlag('shared', 'PATH', 'load this file or directory before each PATH; implies -each', { repeatable: true }),
     expandEnvFlag,
     userFlag,
-    { name: 'quiet', type: 'bool', help: 'print nothing if everything is valid' },
-    { name: 'strict', type: 'bool', help: 'exit with 1 on warnings, too' },
-    { name: 'stdin', type: 'bool', help: 'read standard input; same as the argument -' },
+    boolFlag('quiet', 'print nothing if everything is valid'),
+    boolFlag('strict', 'exit with 1 on warnings, too'),
+    boolFlag('stdin', 'read standard input; same as the argument -'),
   ],
   async run(flags, io) {
     const reportFormat = flagValue(flags, 'format') ?? 'text'

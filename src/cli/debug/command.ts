@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { formatDuration, type Duration, milliseconds } from '../../lib/time/duration.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { makePrivate } from '../../lib/fs/private-files.js'
 import { packTar, type TarFile } from '../../backup/index.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
@@ -23,32 +23,15 @@ export const command: CliCommand = {
     ['muster debug -duration=30s -interval=5s -capture=metrics -capture=logs', 'metrics and logs only'],
   ],
   flags: [
-    {
-      name: 'capture',
-      type: 'string',
-      repeatable: true,
-      placeholder: 'PART',
-      help: `${targets.join(', ')}; repeatable (default: all)`,
-    },
-    {
-      name: 'duration',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'how long to capture, at least 10s (default 2m)',
-    },
-    {
-      name: 'interval',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'interval between metrics captures, at least 5s (default 30s)',
-    },
-    {
-      name: 'output',
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'name of the directory, or of the archive without .tar.gz (default: consul-debug-<time>)',
-    },
-    { name: 'archive', type: 'bool', help: 'one .tar.gz instead of a directory (default true)' },
+    stringFlag('capture', 'PART', `${targets.join(', ')}; repeatable (default: all)`, { repeatable: true }),
+    stringFlag('duration', 'DURATION', 'how long to capture, at least 10s (default 2m)'),
+    stringFlag('interval', 'DURATION', 'interval between metrics captures, at least 5s (default 30s)'),
+    stringFlag(
+      'output',
+      'NAME',
+      'name of the directory, or of the archive without .tar.gz (default: consul-debug-<time>)',
+    ),
+    boolFlag('archive', 'one .tar.gz instead of a directory (default true)'),
     ...clientFlags,
   ],
   rejectsArguments: 'specify the output name with -output',

@@ -1,7 +1,15 @@
 import { expandEnvFlag } from '../../config/index.js'
 import type { DeployRequest } from '../../deploy/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import {
+  boolFlag,
+  flagIsSet,
+  flagValue,
+  selectorFlag,
+  stringFlag,
+  type FlagSpec,
+  type ParsedFlags,
+} from '../../lib/process/flags.js'
 import { defaultTarget } from '../../model/fleet-file.js'
 import { expansionOf } from '../config/expansion.js'
 import { waitTime } from '../input/flag-values.js'
@@ -9,61 +17,48 @@ import type { Io } from '../output/io.js'
 
 const defaultWaitMs = 120_000
 
-const list = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
-const single = { type: 'string', rejectsEmpty: true } as const
+const list = { repeatable: true, rejectsEmpty: true } as const
+const single = { rejectsEmpty: true } as const
 
 export const deployFlags: readonly FlagSpec[] = [
-  {
-    name: 'init',
-    type: 'bool',
-    help: 'write deploy.json5 and common/, and print the commands that create the token; deploy nothing',
-  },
-  {
-    name: 'dir',
-    ...single,
-    rejectsSecond: true,
-    placeholder: 'DIR',
-    help: 'directory of the fleet (default: the nearest one with deploy.json5, or else the top of the repository)',
-  },
-  {
-    name: 'dry-run',
-    type: 'bool',
-    help: 'print the stages, their changes, the drift and the restarts, but take no lock and copy nothing',
-  },
-  {
-    name: 'wait',
-    ...single,
-    placeholder: 'DURATION',
-    help: 'how long each stage may take to become healthy (default 2m)',
-  },
-  {
-    name: 'first',
-    ...list,
-    help: 'deploy to this host first and alone, even if its agent is down or the lock cannot be written; may be a pattern with `*` and `?`',
-  },
-  { name: 'skip', ...list, help: 'leave this host as it is; may be a pattern' },
-  { name: 'overwrite', ...list, help: 'undo the changes that were made by hand on this host; may be a pattern' },
-  {
-    name: 'allow-removal',
-    ...list,
-    help: 'let the commit remove SERVICE with its tags, TAG.SERVICE, NAME.query, or a DNS setting such as domain=consul; may be a pattern',
-  },
-  { name: 'restart', type: 'bool', help: 'restart the agents whose changed settings need it, over SSH' },
-  { name: 'target', ...single, placeholder: 'DIR', help: `directory on the machines (default ${defaultTarget})` },
-  { name: 'user', ...single, placeholder: 'NAME', help: 'user for SSH (default root)' },
-  { name: 'sudo', type: 'bool', help: 'run rsync and the restart on the machines through `sudo -n`' },
-  {
-    name: 'copy',
-    ...single,
-    placeholder: 'COMMAND',
-    help: 'shell command to run instead of rsync; it must make common/ and hosts/$MUSTER_HOST/ in $MUSTER_TARGET on that host equal to those in $MUSTER_SOURCE, and it runs three times',
-  },
-  {
-    name: 'restart-command',
-    ...single,
-    placeholder: 'COMMAND',
-    help: 'shell command that restarts the agent of $MUSTER_HOST; it gets the variables of -copy, and implies -restart',
-  },
+  boolFlag('init', 'write deploy.json5 and common/, and print the commands that create the token; deploy nothing'),
+  selectorFlag(
+    'dir',
+    'DIR',
+    'directory of the fleet (default: the nearest one with deploy.json5, or else the top of the repository)',
+  ),
+  boolFlag('dry-run', 'print the stages, their changes, the drift and the restarts, but take no lock and copy nothing'),
+  stringFlag('wait', 'DURATION', 'how long each stage may take to become healthy (default 2m)', single),
+  stringFlag(
+    'first',
+    'NAME',
+    'deploy to this host first and alone, even if its agent is down or the lock cannot be written; may be a pattern with `*` and `?`',
+    list,
+  ),
+  stringFlag('skip', 'NAME', 'leave this host as it is; may be a pattern', list),
+  stringFlag('overwrite', 'NAME', 'undo the changes that were made by hand on this host; may be a pattern', list),
+  stringFlag(
+    'allow-removal',
+    'NAME',
+    'let the commit remove SERVICE with its tags, TAG.SERVICE, NAME.query, or a DNS setting such as domain=consul; may be a pattern',
+    list,
+  ),
+  boolFlag('restart', 'restart the agents whose changed settings need it, over SSH'),
+  stringFlag('target', 'DIR', `directory on the machines (default ${defaultTarget})`, single),
+  stringFlag('user', 'NAME', 'user for SSH (default root)', single),
+  boolFlag('sudo', 'run rsync and the restart on the machines through `sudo -n`'),
+  stringFlag(
+    'copy',
+    'COMMAND',
+    'shell command to run instead of rsync; it must make common/ and hosts/$MUSTER_HOST/ in $MUSTER_TARGET on that host equal to those in $MUSTER_SOURCE, and it runs three times',
+    single,
+  ),
+  stringFlag(
+    'restart-command',
+    'COMMAND',
+    'shell command that restarts the agent of $MUSTER_HOST; it gets the variables of -copy, and implies -restart',
+    single,
+  ),
   expandEnvFlag,
 ]
 

@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -32,41 +32,18 @@ export const command: CliCommand = {
     ['muster exec -datacenter=dc2 uptime', 'in another datacenter'],
   ],
   flags: [
-    { name: 'node', type: 'string', ...selectsOne, placeholder: 'REGEXP', help: 'only nodes whose name matches' },
-    {
-      name: 'service',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'REGEXP',
-      help: 'only nodes with a service whose name matches',
-    },
-    {
-      name: 'tag',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'REGEXP',
-      help: 'only those with a matching tag; needs -service',
-    },
-    {
-      name: 'prefix',
-      type: 'string',
-      placeholder: 'PREFIX',
-      help: 'KV prefix that stores the job while it runs (default _rexec)',
-    },
-    { name: 'shell', type: 'bool', help: 'run the command in a shell (default true)' },
-    {
-      name: 'wait',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'stop after this long without a response (default 2s)',
-    },
-    {
-      name: 'wait-repl',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'time to let the job replicate to all servers before firing the event (default 200ms)',
-    },
-    { name: 'verbose', type: 'bool', help: 'print progress messages' },
+    selectorFlag('node', 'REGEXP', 'only nodes whose name matches'),
+    selectorFlag('service', 'REGEXP', 'only nodes with a service whose name matches'),
+    selectorFlag('tag', 'REGEXP', 'only those with a matching tag; needs -service'),
+    stringFlag('prefix', 'PREFIX', 'KV prefix that stores the job while it runs (default _rexec)'),
+    boolFlag('shell', 'run the command in a shell (default true)'),
+    stringFlag('wait', 'DURATION', 'stop after this long without a response (default 2s)'),
+    stringFlag(
+      'wait-repl',
+      'DURATION',
+      'time to let the job replicate to all servers before firing the event (default 200ms)',
+    ),
+    boolFlag('verbose', 'print progress messages'),
     ...clientFlags,
     ...serverFlags,
   ],

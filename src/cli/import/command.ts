@@ -1,4 +1,4 @@
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, stringFlag } from '../../lib/process/flags.js'
 import {
   assertCanPrune,
   importAll,
@@ -31,20 +31,14 @@ export const command: CliCommand = {
     ['muster import -from=http://muster:8500 -http-addr=http://consul:8500', 'copy back to Consul'],
   ],
   flags: [
-    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'address of any agent in the source cluster' },
-    {
-      name: 'from-token',
-      type: 'string',
-      placeholder: 'TOKEN',
-      help: 'ACL token for the source cluster (default: the value of -token)',
-    },
-    { name: 'plan', type: 'bool', help: 'show what would be written or deleted without doing it' },
-    { name: 'prune', type: 'bool', help: 'delete what was imported from this source and no longer exists there' },
-    {
-      name: 'allow-unprotected',
-      type: 'bool',
-      help: 'copy data that requires a token in the source even if the destination serves it without one',
-    },
+    stringFlag('from', 'ADDRESS', 'address of any agent in the source cluster'),
+    stringFlag('from-token', 'TOKEN', 'ACL token for the source cluster (default: the value of -token)'),
+    boolFlag('plan', 'show what would be written or deleted without doing it'),
+    boolFlag('prune', 'delete what was imported from this source and no longer exists there'),
+    boolFlag(
+      'allow-unprotected',
+      'copy data that requires a token in the source even if the destination serves it without one',
+    ),
     formatFlag,
     ...clientFlags,
   ],

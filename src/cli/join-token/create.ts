@@ -1,5 +1,5 @@
 import { jsonOf } from '../../api-client/response.js'
-import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, intFlag, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import type { CreatedJoinTokenJson } from '../../model/api/acl.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
@@ -18,42 +18,17 @@ export const command: CliCommand = {
     ['muster join-token create -node=db1', 'to replace the machine db1'],
   ],
   flags: [
-    { name: 'server', type: 'bool', help: 'add servers instead of client agents' },
-    {
-      name: 'ttl',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'how long it is valid; 0 for ever (default 24h; with -server 1h, at most 24h)',
-    },
-    {
-      name: 'uses',
-      type: 'int',
-      help: 'how many machines it adds; 0 for any number (default 0; with -server or -node 1)',
-    },
-    {
-      name: 'node-prefix',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'PREFIX',
-      help: 'accept only node names that start with this',
-    },
-    {
-      name: 'node',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NAME',
-      help: 'accept only this node name, even if a machine that has stopped has it',
-    },
-    {
-      name: 'service',
-      type: 'string',
+    boolFlag('server', 'add servers instead of client agents'),
+    stringFlag('ttl', 'DURATION', 'how long it is valid; 0 for ever (default 24h; with -server 1h, at most 24h)'),
+    intFlag('uses', 'how many machines it adds; 0 for any number (default 0; with -server or -node 1)'),
+    selectorFlag('node-prefix', 'PREFIX', 'accept only node names that start with this'),
+    selectorFlag('node', 'NAME', 'accept only this node name, even if a machine that has stopped has it'),
+    stringFlag('service', 'NAME', "let the machine's files register only this service (default: all)", {
       rejectsEmpty: true,
-      placeholder: 'NAME',
       repeatable: true,
-      help: "let the machine's files register only this service (default: all)",
-    },
-    { name: 'ephemeral', type: 'bool', help: "delete a machine's tokens when it is removed from the member list" },
-    { name: 'description', type: 'string', placeholder: 'TEXT', help: 'shown by "muster join-token list"' },
+    }),
+    boolFlag('ephemeral', "delete a machine's tokens when it is removed from the member list"),
+    stringFlag('description', 'TEXT', 'shown by "muster join-token list"'),
     formatFlag,
     ...clientFlags,
   ],

@@ -1,8 +1,8 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { isWholeStore } from '../../api-client/kv.js'
 
-export const allFlag = { name: 'all', type: 'bool', help: 'allow deleting keys from the whole store' } as const
+export const allFlag = boolFlag('all', 'allow deleting keys from the whole store')
 
 /**
  * Checks that a deletion below `prefix` has `-all` exactly if it covers the whole store.

@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -15,9 +15,9 @@ export const command: CliCommand = {
     ['muster kv delete -cas -modify-index=42 app/color', 'only if the key has not changed'],
   ],
   flags: [
-    { name: 'cas', type: 'bool', help: "delete only if the key's ModifyIndex is -modify-index" },
-    { name: 'modify-index', type: 'string', placeholder: 'N', help: 'expected ModifyIndex, for -cas' },
-    { name: 'recurse', type: 'bool', help: 'delete all keys that begin with the prefix' },
+    boolFlag('cas', "delete only if the key's ModifyIndex is -modify-index"),
+    stringFlag('modify-index', 'N', 'expected ModifyIndex, for -cas'),
+    boolFlag('recurse', 'delete all keys that begin with the prefix'),
     allFlag,
     ...clientFlags,
     ...serverFlags,

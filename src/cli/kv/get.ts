@@ -1,5 +1,5 @@
 import { jsonOf } from '../../api-client/response.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
@@ -20,16 +20,11 @@ export const command: CliCommand = {
     ['muster kv get -keys app/', 'names only, up to the next slash'],
   ],
   flags: [
-    { name: 'base64', type: 'bool', help: 'show values in base64' },
-    { name: 'detailed', type: 'bool', help: 'show the metadata of each key' },
-    { name: 'keys', type: 'bool', help: 'show names only' },
-    { name: 'recurse', type: 'bool', help: 'show all keys that begin with the prefix' },
-    {
-      name: 'separator',
-      type: 'string',
-      placeholder: 'TEXT',
-      help: 'with -keys: list names only up to this separator (default "/")',
-    },
+    boolFlag('base64', 'show values in base64'),
+    boolFlag('detailed', 'show the metadata of each key'),
+    boolFlag('keys', 'show names only'),
+    boolFlag('recurse', 'show all keys that begin with the prefix'),
+    stringFlag('separator', 'TEXT', 'with -keys: list names only up to this separator (default "/")'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

@@ -1,6 +1,6 @@
 import { readUint64 } from '../../lib/data/big-numbers.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../lib/process/flags.js'
 import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
@@ -27,13 +27,7 @@ export const command: CliCommand = {
     ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
   ],
   flags: [
-    {
-      name: 'prefix',
-      type: 'string',
-      rejectsEmpty: true,
-      placeholder: 'PREFIX',
-      help: 'write the keys under this prefix',
-    },
+    stringFlag('prefix', 'PREFIX', 'write the keys under this prefix', { rejectsEmpty: true }),
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,

@@ -1,5 +1,5 @@
 import type { ApiQuery } from '../../api-client/types.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -17,18 +17,13 @@ export const command: CliCommand = {
     ['muster kv put -acquire -session=ID app/leader n1', 'acquire a lock'],
   ],
   flags: [
-    { name: 'acquire', type: 'bool', help: 'acquire the lock on the key; requires -session' },
-    { name: 'base64', type: 'bool', help: 'DATA is in base64' },
-    { name: 'cas', type: 'bool', help: "write only if the key's ModifyIndex is -modify-index" },
-    { name: 'flags', type: 'string', placeholder: 'N', help: 'unsigned 64-bit integer to store with the value' },
-    {
-      name: 'modify-index',
-      type: 'string',
-      placeholder: 'N',
-      help: 'with -cas; 0 means that the key must not exist (default 0)',
-    },
-    { name: 'release', type: 'bool', help: 'release the lock on the key; requires -session' },
-    { name: 'session', type: 'string', placeholder: 'ID', help: 'session that acquires or releases the lock' },
+    boolFlag('acquire', 'acquire the lock on the key; requires -session'),
+    boolFlag('base64', 'DATA is in base64'),
+    boolFlag('cas', "write only if the key's ModifyIndex is -modify-index"),
+    stringFlag('flags', 'N', 'unsigned 64-bit integer to store with the value'),
+    stringFlag('modify-index', 'N', 'with -cas; 0 means that the key must not exist (default 0)'),
+    boolFlag('release', 'release the lock on the key; requires -session'),
+    stringFlag('session', 'ID', 'session that acquires or releases the lock'),
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,

@@ -3,7 +3,7 @@ import { directoryPrefix } from '../../config/index.js'
 import { chunks } from '../../lib/data/chunks.js'
 import { fieldsOf, objectsOf, tryParseJson, tryParseObject } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
@@ -31,8 +31,8 @@ export const command: CliCommand = {
   ],
   interspersed: true,
   flags: [
-    { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
-    { name: 'delete', type: 'bool', help: 'delete the keys under PREFIX that have no file' },
+    boolFlag('plan', 'show what would be written without writing it'),
+    boolFlag('delete', 'delete the keys under PREFIX that have no file'),
     ...[allFlag, formatFlag, ...clientFlags, ...serverFlags, ...tenancyFlags],
   ],
   async run(flags, io) {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, intFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { timerDelay } from '../../lib/async/clock.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { failureOf, startChild } from '../../lib/process/child.js'
@@ -37,34 +37,23 @@ export const command: CliCommand = {
     [2, 'the program failed'],
   ],
   flags: [
-    { name: 'n', type: 'int', help: 'maximum number of lock holders (default 1)' },
-    {
-      name: 'name',
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'name of the session (default: derived from the command and prefix)',
-    },
-    {
-      name: 'timeout',
+    intFlag('n', 'maximum number of lock holders (default 1)'),
+    stringFlag('name', 'NAME', 'name of the session (default: derived from the command and prefix)'),
+    stringFlag('timeout', 'DURATION', 'how long to wait for the lock, at least a second (default 0: no timeout)', {
       aliases: ['try'],
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'how long to wait for the lock, at least a second (default 0: no timeout)',
-    },
-    {
-      name: 'monitor-retry',
-      type: 'int',
-      help: 'number of retries when monitoring the lock fails (default: no limit, or 3 with -deadline=false)',
-    },
-    {
-      name: 'deadline',
-      type: 'bool',
-      help: 'stop the program when the lock is unconfirmed for 9 s; with false, two can run at once (default true)',
-    },
-    { name: 'pass-stdin', type: 'bool', help: 'let the program read standard input' },
-    { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails (default true)' },
-    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
-    { name: 'verbose', type: 'bool', help: 'print progress messages' },
+    }),
+    intFlag(
+      'monitor-retry',
+      'number of retries when monitoring the lock fails (default: no limit, or 3 with -deadline=false)',
+    ),
+    boolFlag(
+      'deadline',
+      'stop the program when the lock is unconfirmed for 9 s; with false, two can run at once (default true)',
+    ),
+    boolFlag('pass-stdin', 'let the program read standard input'),
+    boolFlag('child-exit-code', 'exit with 2 when the program fails (default true)'),
+    boolFlag('shell', 'run the program in a shell (default true)'),
+    boolFlag('verbose', 'print progress messages'),
     ...clientFlags,
     ...serverFlags,
   ],

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -24,21 +24,10 @@ export const command: CliCommand = {
   ],
   interspersed: true,
   flags: [
-    { name: 'one', type: 'bool', help: 'print one instance, chosen at random in proportion to its weight' },
-    { name: 'tag', type: 'string', placeholder: 'TAG', help: 'only instances with this tag', ...selectsOne },
-    {
-      name: 'port',
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'print the port of this name, and only instances that have it',
-      ...selectsOne,
-    },
-    {
-      name: 'wait',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'how long to wait for the agent and for an instance (default 0s: look up once)',
-    },
+    boolFlag('one', 'print one instance, chosen at random in proportion to its weight'),
+    selectorFlag('tag', 'TAG', 'only instances with this tag'),
+    selectorFlag('port', 'NAME', 'print the port of this name, and only instances that have it'),
+    stringFlag('wait', 'DURATION', 'how long to wait for the agent and for an instance (default 0s: look up once)'),
     ...clientFlags,
   ],
   async run(flags, io) {

@@ -1,5 +1,5 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
 import { ApiClient } from '../api/client.js'
@@ -29,28 +29,20 @@ export const command: CliCommand = {
     ['muster maint -disable -service=web1 -wait=1m', 'end its maintenance once its checks pass'],
   ],
   flags: [
-    { name: 'enable', type: 'bool', help: 'put into maintenance' },
-    { name: 'disable', type: 'bool', help: 'end the maintenance' },
-    { name: 'reason', type: 'string', placeholder: 'TEXT', help: 'reason for the maintenance; with -enable' },
-    {
-      name: 'service',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'ID',
-      help: 'a service of the agent instead of the whole node',
-    },
-    {
-      name: 'min-healthy',
-      type: 'string',
-      placeholder: 'N|N%',
-      help: 'with -enable, require that this many other instances of each service are healthy, or this share of all its instances',
-    },
-    {
-      name: 'wait',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'wait up to this long for -min-healthy or, with -disable, for the checks to pass; then wait until the catalog has the change',
-    },
+    boolFlag('enable', 'put into maintenance'),
+    boolFlag('disable', 'end the maintenance'),
+    stringFlag('reason', 'TEXT', 'reason for the maintenance; with -enable'),
+    selectorFlag('service', 'ID', 'a service of the agent instead of the whole node'),
+    stringFlag(
+      'min-healthy',
+      'N|N%',
+      'with -enable, require that this many other instances of each service are healthy, or this share of all its instances',
+    ),
+    stringFlag(
+      'wait',
+      'DURATION',
+      'wait up to this long for -min-healthy or, with -disable, for the checks to pass; then wait until the catalog has the change',
+    ),
     formatFlag,
     ...clientFlags,
   ],

@@ -2,7 +2,7 @@ import { deleteNodeOperation, exporterOf, livenessCheckId } from '../../migratio
 import { text } from '../../lib/data/field-values.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -22,24 +22,10 @@ export const command: CliCommand = {
     ['muster mirror remove-copies -from=http://consul:8500 -cluster-id=ID', 'for a muster cluster that is gone'],
   ],
   flags: [
-    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'address of a Consul agent' },
-    {
-      name: 'from-token',
-      type: 'string',
-      placeholder: 'TOKEN',
-      help: 'ACL token for Consul (default: the value of -token)',
-    },
-    {
-      name: 'cluster-id',
-      type: 'string',
-      placeholder: 'ID',
-      help: "the copies' node metadata muster-cluster-id; no muster agent is contacted",
-    },
-    {
-      name: 'stale',
-      type: 'bool',
-      help: 'only the copies of nodes that this cluster does not have; the export may run',
-    },
+    stringFlag('from', 'ADDRESS', 'address of a Consul agent'),
+    stringFlag('from-token', 'TOKEN', 'ACL token for Consul (default: the value of -token)'),
+    stringFlag('cluster-id', 'ID', "the copies' node metadata muster-cluster-id; no muster agent is contacted"),
+    boolFlag('stale', 'only the copies of nodes that this cluster does not have; the export may run'),
     ...clientFlags,
   ],
   rejectsArguments: true,

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import type { UsageJson } from '../../model/api/operator.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -15,9 +15,9 @@ export const command: CliCommand = {
     ['muster operator usage instances -datacenter=dc2', 'in another datacenter'],
   ],
   flags: [
-    { name: 'all-datacenters', type: 'bool', help: 'count in every known datacenter' },
-    { name: 'billable', type: 'bool', help: 'show only the instances other than the servers and the service mesh' },
-    { name: 'connect', type: 'bool', help: 'show only the instances of the service mesh' },
+    boolFlag('all-datacenters', 'count in every known datacenter'),
+    boolFlag('billable', 'show only the instances other than the servers and the service mesh'),
+    boolFlag('connect', 'show only the instances of the service mesh'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

@@ -1,14 +1,9 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { jsonText } from '../../lib/json/write.js'
 import type { Io } from './io.js'
 
-export const formatFlag: FlagSpec = {
-  name: 'format',
-  type: 'string',
-  placeholder: 'pretty|json',
-  help: 'output format (default pretty)',
-}
+export const formatFlag: FlagSpec = stringFlag('format', 'pretty|json', 'output format (default pretty)')
 
 /**
  * Whether JSON output is requested. `text` is an alias for `pretty`.

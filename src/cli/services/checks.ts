@@ -2,7 +2,7 @@ import { firstLine } from '../../lib/text/first-line.js'
 import { MusterError } from '../../lib/errors.js'
 import type { CheckJson } from '../../model/api/catalog.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { reportEmpty } from '../output/report-empty.js'
 import { readFailingAdvisoryChecks } from './advisory-checks.js'
 import { age, checkText, countsTowardsHealth } from './check-lines.js'
@@ -27,14 +27,9 @@ export const command: CliCommand = {
     ['muster checks -format=json', 'for scripts, in the format of /v1/health/state'],
   ],
   flags: [
-    {
-      name: 'state',
-      type: 'string',
-      placeholder: 'any|passing|warning|critical',
-      help: 'only checks with this status (default any)',
-    },
-    { name: 'detailed', type: 'bool', help: 'show the full output of each check' },
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only checks that match the filter expression' },
+    stringFlag('state', 'any|passing|warning|critical', 'only checks with this status (default any)'),
+    boolFlag('detailed', 'show the full output of each check'),
+    stringFlag('filter', 'EXPRESSION', 'only checks that match the filter expression'),
     formatFlag,
     ...clientFlags,
   ],

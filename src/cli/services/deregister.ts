@@ -2,7 +2,7 @@ import { warningOf } from '../../api-client/response.js'
 import { expandEnvFlag } from '../../config/index.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue, selectsOne } from '../../lib/process/flags.js'
+import { flagValue, selectorFlag, stringFlag } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { NodeJson, NodeServicesJson, CheckJson } from '../../model/api/catalog.js'
 import { ApiClient } from '../api/client.js'
@@ -65,14 +65,8 @@ export const command: CliCommand = {
     ['muster services deregister web.json', 'all services that a file declares'],
   ],
   flags: [
-    { name: 'id', type: 'string', rejectsSecond: true, placeholder: 'ID', help: 'ID of the service' },
-    {
-      name: 'node',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NODE',
-      help: "node that has the service (default: the agent's, or else the only node that has it)",
-    },
+    stringFlag('id', 'ID', 'ID of the service', { rejectsSecond: true }),
+    selectorFlag('node', 'NODE', "node that has the service (default: the agent's, or else the only node that has it)"),
     expandEnvFlag,
     ...clientFlags,
     ...serverFlags,

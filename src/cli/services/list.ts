@@ -1,5 +1,5 @@
 import { grouped } from '../../lib/data/grouped.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import type { AnyAgentServiceJson, SyncDenialJson } from '../../model/api/agent.js'
 import type { CheckJson } from '../../model/api/catalog.js'
@@ -28,12 +28,7 @@ export const command: CliCommand = {
   ],
   flags: [
     formatFlag,
-    {
-      name: 'filter',
-      type: 'string',
-      placeholder: 'EXPRESSION',
-      help: 'only services that match the filter expression',
-    },
+    stringFlag('filter', 'EXPRESSION', 'only services that match the filter expression'),
     ...clientFlags,
   ],
   async run(flags, io) {

@@ -1,6 +1,6 @@
 import { expandEnvFlag, type ServiceDefinition } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -17,19 +17,13 @@ export const command: CliCommand = {
     ['muster services register web.json', 'from a file; the file itself is not watched'],
   ],
   flags: [
-    { name: 'name', type: 'string', placeholder: 'NAME', help: 'name of the service' },
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'ID of the service (default: the name)' },
-    { name: 'address', type: 'string', placeholder: 'ADDRESS', help: "address (default: the node's)" },
+    stringFlag('name', 'NAME', 'name of the service'),
+    stringFlag('id', 'ID', 'ID of the service (default: the name)'),
+    stringFlag('address', 'ADDRESS', "address (default: the node's)"),
     { name: 'port', type: 'int', placeholder: 'PORT', help: 'port' },
-    { name: 'tag', type: 'string', repeatable: true, placeholder: 'TAG', help: 'a tag; repeatable' },
-    { name: 'meta', type: 'string', repeatable: true, placeholder: 'KEY=VALUE', help: 'metadata; repeatable' },
-    {
-      name: 'tagged-address',
-      type: 'string',
-      repeatable: true,
-      placeholder: 'KEY=ADDRESS:PORT',
-      help: 'an address by network name; repeatable',
-    },
+    stringFlag('tag', 'TAG', 'a tag; repeatable', { repeatable: true }),
+    stringFlag('meta', 'KEY=VALUE', 'metadata; repeatable', { repeatable: true }),
+    stringFlag('tagged-address', 'KEY=ADDRESS:PORT', 'an address by network name; repeatable', { repeatable: true }),
     expandEnvFlag,
     ...clientFlags,
     ...serverFlags,

@@ -1,6 +1,6 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { countKv, countRecords, readArchive, type ConsulRecord, type SavedState } from '../../backup/index.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
@@ -18,9 +18,9 @@ export const command: CliCommand = {
   ],
   flags: [
     formatFlag,
-    { name: 'kvdetails', type: 'bool', help: 'show KV totals by key prefix' },
-    { name: 'kvdepth', type: 'string', placeholder: 'NUMBER', help: 'number of key segments in a prefix (default 2)' },
-    { name: 'kvfilter', type: 'string', placeholder: 'PREFIX', help: 'only keys with this prefix' },
+    boolFlag('kvdetails', 'show KV totals by key prefix'),
+    stringFlag('kvdepth', 'NUMBER', 'number of key segments in a prefix (default 2)'),
+    stringFlag('kvfilter', 'PREFIX', 'only keys with this prefix'),
   ],
   async run(flags, io) {
     const file = fileArgument(flags, io)

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises'
 import { warningOf, successful } from '../../api-client/response.js'
 import { checkArchive } from '../../backup/index.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
-import { flagIsSet } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -24,13 +24,12 @@ export const command: CliCommand = {
     ['muster snapshot inspect consul.snap', 'preview what would be skipped in a Consul snapshot'],
   ],
   flags: [
-    { name: 'acl', type: 'bool', help: "also restore the ACL objects and join tokens of this cluster's own snapshot" },
-    { name: 'no-copy', type: 'bool', help: 'do not save the state that the restore replaces' },
-    {
-      name: 'allow-unprotected',
-      type: 'bool',
-      help: 'restore a Consul snapshot with ACLs even if this cluster serves its data without a token',
-    },
+    boolFlag('acl', "also restore the ACL objects and join tokens of this cluster's own snapshot"),
+    boolFlag('no-copy', 'do not save the state that the restore replaces'),
+    boolFlag(
+      'allow-unprotected',
+      'restore a Consul snapshot with ACLs even if this cluster serves its data without a token',
+    ),
     ...clientFlags,
     ...serverFlags,
   ],

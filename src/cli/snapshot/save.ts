@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs'
 import path from 'node:path'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../lib/process/flags.js'
 import { replaceUserFile } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { checkArchive, type SnapshotMeta } from '../../backup/index.js'
@@ -20,12 +20,11 @@ export const command: CliCommand = {
     ['muster snapshot save -stale backup.snap', 'from any server, even without a leader'],
   ],
   flags: [
-    {
-      name: 'append-filename',
-      type: 'string',
-      placeholder: 'PARTS',
-      help: 'add these to the file name, before its extension: version, dc, node, status; separated by commas',
-    },
+    stringFlag(
+      'append-filename',
+      'PARTS',
+      'add these to the file name, before its extension: version, dc, node, status; separated by commas',
+    ),
     ...clientFlags,
     ...serverFlags,
   ],

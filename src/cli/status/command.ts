@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue, selectsOne, type FlagSpec } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, selectorFlag, stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -12,28 +12,24 @@ import { waitForStatus } from './wait.js'
 
 const exitCodes = { ok: 0, failing: 2, unknown: 3 }
 
-const selector = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
+const selector = { repeatable: true, rejectsEmpty: true } as const
 const ownFlags: readonly FlagSpec[] = [
-  { name: 'node', ...selector, help: 'Show only this agent, or the agents that match a pattern with `*` and `?`.' },
-  { name: 'service', ...selector, help: 'Show only the instances of this service and, without -node, their agents.' },
-  {
-    name: 'revision',
-    type: 'string',
-    ...selectsOne,
-    placeholder: 'TEXT',
-    help: 'Require that the agents run this revision, which is the content of their REVISION file.',
-  },
-  {
-    name: 'wait',
-    type: 'string',
-    placeholder: 'DURATION',
-    help: 'Wait up to this long until the files are applied, their checks have succeeded since then, and no instance is critical.',
-  },
-  {
-    name: 'ignore-earlier-failures',
-    type: 'bool',
-    help: 'Require what -wait requires, but accept a critical instance whose checks were failing before the deployment, and were not edited.',
-  },
+  stringFlag('node', 'NAME', 'Show only this agent, or the agents that match a pattern with `*` and `?`.', selector),
+  stringFlag('service', 'NAME', 'Show only the instances of this service and, without -node, their agents.', selector),
+  selectorFlag(
+    'revision',
+    'TEXT',
+    'Require that the agents run this revision, which is the content of their REVISION file.',
+  ),
+  stringFlag(
+    'wait',
+    'DURATION',
+    'Wait up to this long until the files are applied, their checks have succeeded since then, and no instance is critical.',
+  ),
+  boolFlag(
+    'ignore-earlier-failures',
+    'Require what -wait requires, but accept a critical instance whose checks were failing before the deployment, and were not edited.',
+  ),
 ]
 
 export const command: CliCommand = {

@@ -1,16 +1,13 @@
-import type { FlagSpec } from '../../lib/process/flags.js'
+import { boolFlag, stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 
 /** A flag of consul-template, and the key of its configuration files that sets the same thing. */
 type TemplateFlag = FlagSpec & { readonly key?: string }
 
 const text = (name: string, key: string, placeholder: string, help: string): TemplateFlag => ({
-  name,
+  ...stringFlag(name, placeholder, help),
   key,
-  type: 'string',
-  placeholder,
-  help,
 })
-const bool = (name: string, key: string, help: string): TemplateFlag => ({ name, key, type: 'bool', help })
+const bool = (name: string, key: string, help: string): TemplateFlag => ({ ...boolFlag(name, help), key })
 const int = (name: string, key: string, help: string): TemplateFlag => ({
   ...text(name, key, 'COUNT', help),
   type: 'int',
@@ -45,22 +42,17 @@ export const ineffectiveFlags: readonly TemplateFlag[] = [
 ].flat()
 
 export const templateFlags: readonly TemplateFlag[] = [
-  {
-    name: 'template',
-    type: 'string',
+  stringFlag(
+    'template',
+    'IN:OUT[:COMMAND]',
+    'a source, its destination and a command to run after each write; repeatable',
+    { repeatable: true },
+  ),
+  stringFlag('config', 'PATH', "a file or directory in consul-template's format; repeatable; flags override it", {
     repeatable: true,
-    placeholder: 'IN:OUT[:COMMAND]',
-    help: 'a source, its destination and a command to run after each write; repeatable',
-  },
-  {
-    name: 'config',
-    type: 'string',
-    repeatable: true,
-    placeholder: 'PATH',
-    help: "a file or directory in consul-template's format; repeatable; flags override it",
-  },
+  }),
   bool('once', 'once', 'render each template once, run its command and exit'),
-  { name: 'dry', type: 'bool', help: 'print the output instead of writing files or running commands' },
+  boolFlag('dry', 'print the output instead of writing files or running commands'),
   bool('parse-only', 'parse_only', 'check the configuration and the syntax of the templates, and exit'),
   text('wait', 'wait', 'MIN[:MAX]', 'batch changes, for templates without their own wait'),
   text(
@@ -92,7 +84,7 @@ export const templateFlags: readonly TemplateFlag[] = [
   int('log-rotate-max-files', 'log_file.log_rotate_max_files', 'old log files to retain (default 0: all; -1: none)'),
   text('reload-signal', 'reload_signal', 'SIGNAL', 'reloads the configuration (default SIGHUP)'),
   text('kill-signal', 'kill_signal', 'SIGNAL', 'stops the command, as SIGINT and SIGTERM do'),
-  { name: 'max-stale', type: 'string', placeholder: 'DURATION', help: 'has no effect, since reads are never stale' },
+  stringFlag('max-stale', 'DURATION', 'has no effect, since reads are never stale'),
   text('pid-file', 'pid_file', 'FILE', 'write the process ID to this file'),
   {
     ...text(

@@ -2,15 +2,14 @@ import path from 'node:path'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { platform, type ControlRequest } from '../../lib/platform/index.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
 
-export const pidFileFlag: FlagSpec = {
-  name: 'pid-file',
-  type: 'string',
-  placeholder: 'FILE',
-  help: 'the PID file that "muster template" was started with (required)',
-}
+export const pidFileFlag: FlagSpec = stringFlag(
+  'pid-file',
+  'FILE',
+  'the PID file that "muster template" was started with (required)',
+)
 
 /**
  * Delivers a request to the `muster template` of a PID file, without waiting for its result.

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../lib/process/flags.js'
 import { createCertificate } from '../../lib/tls/index.js'
 import type { CliCommand } from '../command.js'
 import { daysFlag, domainFlag, newFileKey, randomSerial, assertPairAbsent, savePair, validity } from './files.js'
@@ -17,21 +17,12 @@ export const command: CliCommand = {
   flags: [
     daysFlag(defaultDays),
     domainFlag,
-    {
-      name: 'common-name',
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'common name of the CA (default: derived from its serial number)',
-    },
-    { name: 'cluster-id', type: 'string', placeholder: 'ID', help: 'add the name spiffe://ID.DOMAIN' },
-    { name: 'name-constraint', type: 'bool', help: 'restrict the CA to names in the domain and localhost' },
-    {
-      name: 'additional-name-constraint',
-      type: 'string',
-      placeholder: 'DOMAIN',
+    stringFlag('common-name', 'NAME', 'common name of the CA (default: derived from its serial number)'),
+    stringFlag('cluster-id', 'ID', 'add the name spiffe://ID.DOMAIN'),
+    boolFlag('name-constraint', 'restrict the CA to names in the domain and localhost'),
+    stringFlag('additional-name-constraint', 'DOMAIN', 'with -name-constraint: another permitted domain. Repeatable', {
       repeatable: true,
-      help: 'with -name-constraint: another permitted domain. Repeatable',
-    },
+    }),
   ],
   rejectsArguments:
     'specify names with -domain or -common-name, and repeat -additional-name-constraint for each domain',

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { createCertificate, readIssuer, type Issuer } from '../../lib/tls/index.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
@@ -23,29 +23,21 @@ export const command: CliCommand = {
     ['muster tls cert create -cli', 'for -client-cert and -client-key'],
   ],
   flags: [
-    { name: 'server', type: 'bool', help: 'for a server' },
-    { name: 'client', type: 'bool', help: 'for a client agent' },
-    { name: 'cli', type: 'bool', help: 'for the CLI and other API clients' },
-    { name: 'dc', type: 'string', placeholder: 'NAME', help: 'the datacenter (default dc1)' },
+    boolFlag('server', 'for a server'),
+    boolFlag('client', 'for a client agent'),
+    boolFlag('cli', 'for the CLI and other API clients'),
+    stringFlag('dc', 'NAME', 'the datacenter (default dc1)'),
     domainFlag,
-    { name: 'node', type: 'string', placeholder: 'NAME', help: 'with -server: include the name of this node' },
+    stringFlag('node', 'NAME', 'with -server: include the name of this node'),
     daysFlag(defaultDays),
-    { name: 'ca', type: 'string', placeholder: 'FILE', help: 'CA certificate (default DOMAIN-agent-ca.pem)' },
-    { name: 'key', type: 'string', placeholder: 'FILE', help: 'CA key (default DOMAIN-agent-ca-key.pem)' },
-    {
-      name: 'additional-dnsname',
-      type: 'string',
-      placeholder: 'NAME',
+    stringFlag('ca', 'FILE', 'CA certificate (default DOMAIN-agent-ca.pem)'),
+    stringFlag('key', 'FILE', 'CA key (default DOMAIN-agent-ca-key.pem)'),
+    stringFlag('additional-dnsname', 'NAME', 'additional DNS name for the certificate. Repeatable', {
       repeatable: true,
-      help: 'additional DNS name for the certificate. Repeatable',
-    },
-    {
-      name: 'additional-ipaddress',
-      type: 'string',
-      placeholder: 'ADDRESS',
+    }),
+    stringFlag('additional-ipaddress', 'ADDRESS', 'additional IP address for the certificate. Repeatable', {
       repeatable: true,
-      help: 'additional IP address for the certificate. Repeatable',
-    },
+    }),
   ],
   rejectsArguments:
     'specify names with -dc or -node, and repeat -additional-dnsname or -additional-ipaddress for each value',

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { randomBytes, type KeyObject } from 'node:crypto'
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue, intFlag, stringFlag, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { newKey } from '../../lib/tls/index.js'
 import { makePrivateSync } from '../../lib/fs/private-files.js'
 import type { Io } from '../output/io.js'
@@ -11,11 +11,8 @@ import type { Io } from '../output/io.js'
 /** In milliseconds. */
 const day = 86_400_000
 
-export const daysFlag = (defaultDays: number): FlagSpec => ({
-  name: 'days',
-  type: 'int',
-  help: `validity period in days (default ${defaultDays})`,
-})
+export const daysFlag = (defaultDays: number): FlagSpec =>
+  intFlag('days', `validity period in days (default ${defaultDays})`)
 
 /**
  * Returns a validity period of -days, starting at the current time.
@@ -31,12 +28,7 @@ export function validity(
   return { notBefore, notAfter: notBefore + days * day }
 }
 
-export const domainFlag: FlagSpec = {
-  name: 'domain',
-  type: 'string',
-  placeholder: 'DOMAIN',
-  help: 'the DNS domain of the agents (default consul)',
-}
+export const domainFlag: FlagSpec = stringFlag('domain', 'DOMAIN', 'the DNS domain of the agents (default consul)')
 
 /** Returns a random 128-bit serial number. The top bit is cleared so that its DER encoding stays 16 bytes. */
 export function randomSerial(): Buffer {

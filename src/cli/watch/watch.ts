@@ -1,6 +1,6 @@
 import { unexpected } from '../../api-client/response.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
+import { boolFlag, flagValue, selectorFlag, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { openInput } from '../../lib/process/pipes.js'
 import { jsonText } from '../../lib/json/write.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
@@ -39,57 +39,23 @@ export const command: CliCommand = {
     ['muster watch -type=services -shell=false /usr/bin/logger', 'without a shell'],
   ],
   flags: [
-    {
-      name: 'type',
-      type: 'string',
-      placeholder: 'TYPE',
-      help: 'key, keyprefix, services, nodes, service, checks, event or agent_service',
-    },
-    { name: 'key', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'with key: the key to watch' },
-    {
-      name: 'prefix',
-      type: 'string',
-      rejectsSecond: true,
-      placeholder: 'PREFIX',
-      help: 'with keyprefix: the prefix to watch',
-    },
-    {
-      name: 'service',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NAME',
-      help: 'with service and checks: the service name; with agent_service: the ID of a service on the agent',
-    },
-    {
-      name: 'tag',
-      type: 'string',
+    stringFlag('type', 'TYPE', 'key, keyprefix, services, nodes, service, checks, event or agent_service'),
+    stringFlag('key', 'KEY', 'with key: the key to watch', { rejectsSecond: true }),
+    stringFlag('prefix', 'PREFIX', 'with keyprefix: the prefix to watch', { rejectsSecond: true }),
+    selectorFlag(
+      'service',
+      'NAME',
+      'with service and checks: the service name; with agent_service: the ID of a service on the agent',
+    ),
+    stringFlag('tag', 'TAG', 'with service: only instances with this tag; repeatable', {
       rejectsEmpty: true,
       repeatable: true,
-      placeholder: 'TAG',
-      help: 'with service: only instances with this tag; repeatable',
-    },
-    { name: 'passingonly', type: 'string', placeholder: 'true|false', help: 'with service: only passing instances' },
-    {
-      name: 'state',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'STATE',
-      help: 'with checks: any, passing, warning or critical',
-    },
-    {
-      name: 'name',
-      type: 'string',
-      ...selectsOne,
-      placeholder: 'NAME',
-      help: 'with event: the name; with agent_service: the same as -service',
-    },
-    {
-      name: 'filter',
-      type: 'string',
-      placeholder: 'EXPRESSION',
-      help: 'with services, nodes, service and checks: only entries that match',
-    },
-    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
+    }),
+    stringFlag('passingonly', 'true|false', 'with service: only passing instances'),
+    selectorFlag('state', 'STATE', 'with checks: any, passing, warning or critical'),
+    selectorFlag('name', 'NAME', 'with event: the name; with agent_service: the same as -service'),
+    stringFlag('filter', 'EXPRESSION', 'with services, nodes, service and checks: only entries that match'),
+    boolFlag('shell', 'run the program in a shell (default true)'),
     ...clientFlags,
     ...serverFlags,
   ],

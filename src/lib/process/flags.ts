@@ -22,8 +22,19 @@ export interface FlagSpec {
   readonly placeholder?: string
 }
 
-/** For a flag that narrows a command to one target. */
-export const selectsOne = { rejectsEmpty: true, rejectsSecond: true } as const
+type FlagOptions = Pick<FlagSpec, 'aliases' | 'repeatable' | 'rejectsEmpty' | 'rejectsSecond'>
+
+export const boolFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
+
+export const intFlag = (name: string, help: string): FlagSpec => ({ name, type: 'int', help })
+
+export function stringFlag(name: string, placeholder: string, help: string, options?: FlagOptions): FlagSpec {
+  return { name, type: 'string', placeholder, help, ...options }
+}
+
+/** A flag that narrows a command to one target. */
+export const selectorFlag = (name: string, placeholder: string, help: string): FlagSpec =>
+  stringFlag(name, placeholder, help, { rejectsEmpty: true, rejectsSecond: true })
 
 /** Flag values in order, by canonical name, and the positional arguments. */
 export interface ParsedFlags {

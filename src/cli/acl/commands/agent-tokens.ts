@@ -1,9 +1,9 @@
-import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
+import { boolFlag, flagIsSet, flagValue, stringFlag } from '../../../lib/process/flags.js'
 import { unboundWarning } from '../agent-token-specs.js'
 import { agentTokensFile } from '../agent-tokens-file.js'
 import { provisionAgentTokens } from '../agent-tokens.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { agentFlags, boolFlag, stringFlag } from '../flags.js'
+import { agentFlags } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 

@@ -4,10 +4,10 @@ import { jsonOf } from '../../../api-client/response.js'
 import { decodeText } from '../../../lib/text/decode-text.js'
 import { replaceSecretFile } from '../../../lib/fs/durable-files.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { flagValue } from '../../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../../lib/process/flags.js'
 import type { TokenJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { agentFlags, stringFlag } from '../flags.js'
+import { agentFlags } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import type { Io } from '../../output/io.js'
@@ -23,10 +23,7 @@ export const command: CliCommand = {
     stringFlag('type', 'TYPE', 'type of the auth method; ignored, since the agent knows it'),
     stringFlag('bearer-token-file', 'FILE', 'file that contains the bearer token (required)'),
     stringFlag('token-sink-file', 'FILE', 'file to write the secret to (required)'),
-    {
-      ...stringFlag('meta', 'KEY=VALUE', 'metadata to set on the token; may be given more than once'),
-      repeatable: true,
-    },
+    stringFlag('meta', 'KEY=VALUE', 'metadata to set on the token; may be given more than once', { repeatable: true }),
     ...agentFlags,
   ],
   rejectsArguments: true,

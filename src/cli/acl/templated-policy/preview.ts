@@ -1,8 +1,8 @@
 import { jsonOf } from '../../../api-client/response.js'
-import { flagValue } from '../../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../../lib/process/flags.js'
 import type { PolicyJson } from '../../../model/api/acl.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { objectFlags, stringFlag } from '../flags.js'
+import { objectFlags } from '../flags.js'
 import { linksFromFlags } from '../link-flags.js'
 import { printPolicy } from '../format-objects.js'
 import { ApiClient } from '../../api/client.js'
@@ -14,21 +14,14 @@ export const command: CliCommand = {
   description: 'Shows the policy that a policy template generates.',
   examples: [['muster acl templated-policy preview -name builtin/service -var name:web', 'for the service web']],
   flags: [
-    {
-      name: 'templated-policy',
-      aliases: ['name'],
-      type: 'string',
-      placeholder: 'NAME',
-      help: 'name of the template',
-    },
-    { ...stringFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web'), repeatable: true },
-    {
-      name: 'templated-policy-file',
-      aliases: ['file'],
-      type: 'string',
-      placeholder: 'FILE',
-      help: 'file with a templated policy, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
-    },
+    stringFlag('templated-policy', 'NAME', 'name of the template', { aliases: ['name'] }),
+    stringFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web', { repeatable: true }),
+    stringFlag(
+      'templated-policy-file',
+      'FILE',
+      'file with a templated policy, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
+      { aliases: ['file'] },
+    ),
     ...objectFlags,
   ],
   rejectsArguments: 'select one template with -name=NAME, and set its variable with -var=name:VALUE',

@@ -6,7 +6,7 @@ import { commandClock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
 import { errorCode, errorMessage, MusterError } from '../../../lib/errors.js'
 import { removeFileSync } from '../../../lib/fs/durable-files.js'
-import { flagValue } from '../../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../../lib/process/flags.js'
 import { initFileName, initProof, initRoute, type InitPlan } from '../../../model/cluster-init.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags } from '../../api/client-settings.js'
@@ -33,12 +33,11 @@ export const command: CliCommand = {
     ['muster init -bind=10.0.0.1', 'on a machine with several private addresses'],
   ],
   flags: [
-    {
-      name: 'bind',
-      type: 'string',
-      placeholder: 'IP',
-      help: "address at which other machines reach this one (default: the agent's bind_addr, or the only private address)",
-    },
+    stringFlag(
+      'bind',
+      'IP',
+      "address at which other machines reach this one (default: the agent's bind_addr, or the only private address)",
+    ),
     ...clientFlags.filter(({ name }) => !name.startsWith('token')),
   ],
   rejectsArguments: 'to add this machine to a cluster, use "muster join"',

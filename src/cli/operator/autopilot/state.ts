@@ -1,7 +1,7 @@
 import { commandClock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
 import { MusterError } from '../../../lib/errors.js'
-import { flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
+import { flagValue, intFlag, stringFlag, type ParsedFlags } from '../../../lib/process/flags.js'
 import type { AutopilotStateJson, ServerStateJson } from '../../../model/api/operator.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
@@ -25,17 +25,8 @@ export const command: CliCommand = {
     ['muster operator autopilot state -wait=2m -failure-tolerance=0', 'after adding or removing a server'],
   ],
   flags: [
-    {
-      name: 'wait',
-      type: 'string',
-      placeholder: 'DURATION',
-      help: 'wait until all servers are healthy voters and one of them may fail',
-    },
-    {
-      name: 'failure-tolerance',
-      type: 'int',
-      help: 'with -wait: require that this many servers may fail, instead of one',
-    },
+    stringFlag('wait', 'DURATION', 'wait until all servers are healthy voters and one of them may fail'),
+    intFlag('failure-tolerance', 'with -wait: require that this many servers may fail, instead of one'),
     formatFlag,
     ...clientFlags,
     ...serverFlags,

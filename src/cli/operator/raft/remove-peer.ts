@@ -1,5 +1,5 @@
 import { unexpected } from '../../../api-client/response.js'
-import { flagValue } from '../../../lib/process/flags.js'
+import { flagValue, stringFlag } from '../../../lib/process/flags.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
@@ -14,14 +14,8 @@ export const command: CliCommand = {
     ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by Raft address'],
   ],
   flags: [
-    { name: 'id', type: 'string', rejectsSecond: true, placeholder: 'ID', help: 'node ID of the server' },
-    {
-      name: 'address',
-      type: 'string',
-      rejectsSecond: true,
-      placeholder: 'IP:PORT',
-      help: 'Raft address of the server',
-    },
+    stringFlag('id', 'ID', 'node ID of the server', { rejectsSecond: true }),
+    stringFlag('address', 'IP:PORT', 'Raft address of the server', { rejectsSecond: true }),
     ...clientFlags,
     ...serverFlags,
   ],

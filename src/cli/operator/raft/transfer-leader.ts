@@ -1,5 +1,5 @@
 import { unexpected } from '../../../api-client/response.js'
-import { flagValue, selectsOne } from '../../../lib/process/flags.js'
+import { flagValue, selectorFlag } from '../../../lib/process/flags.js'
 import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
@@ -12,11 +12,7 @@ export const command: CliCommand = {
     ['muster operator raft transfer-leader', 'to the most suitable server'],
     ['muster operator raft transfer-leader -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'to a specific server'],
   ],
-  flags: [
-    { name: 'id', type: 'string', ...selectsOne, placeholder: 'ID', help: 'node ID of the new leader' },
-    ...clientFlags,
-    ...serverFlags,
-  ],
+  flags: [selectorFlag('id', 'ID', 'node ID of the new leader'), ...clientFlags, ...serverFlags],
   rejectsArguments: 'specify the new leader with -id=ID, which "muster operator raft list-peers" shows',
   async run(flags, io) {
     const client = await ApiClient.connect(flags, io)
