@@ -152,9 +152,8 @@ export default tseslint.config(
   {
     // Wiring is easiest to follow in one piece, in the order in which the components start.
     files: [
-      'src/app/daemon.ts',
       'src/app/roles/*-{role,server}.ts',
-      'src/config/resolve/index.ts',
+      'src/config/resolve/stated.ts',
       'src/http/server/server.ts',
     ],
     rules: { 'max-lines-per-function': 'off' },
