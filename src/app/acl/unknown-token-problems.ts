@@ -62,10 +62,7 @@ function isReported(owner: TokenOwner, listed: ReadonlySet<string>, others: read
       if (owner.token === 'default') return false
       if (owner.token === 'replication') return listed.has('acl-replication-failing')
       if (generatedTokens.includes(owner.token) && isNamedBy('not-enrolled', 'acl.tokens.agent')) return true
-      return (
-        isNamedBy('sync-denied', owner.key)
-        || others.some(one => one.code === 'no-servers' && one.remedy.includes(owner.key))
-      )
+      return isNamedBy('sync-denied', owner.key) || isNamedBy('no-servers', owner.key)
     case 'source':
       return isNamedBy('sync-denied', owner.key) || isNamedBy('alias-unreadable', owner.key)
     case 'service':

@@ -199,9 +199,9 @@ export class ClientMembership implements Membership, ReadinessSource {
   problems(): readonly Problem[] {
     const { failure, lastResponseAt: since } = this.#heartbeats
     if (failure === undefined) return []
-    return [
-      { code: 'no-servers', subject: this.#options.self().datacenter, ...this.#diagnosis.problem(failure), since },
-    ]
+    const subject = this.#options.self().datacenter
+    const tokenKeys = failure.isDenied ? ['acl.tokens.agent'] : []
+    return [{ code: 'no-servers', subject, ...this.#diagnosis.problem(failure), since, tokenKeys }]
   }
 
   /** Whether a server accepted the last heartbeat. */

@@ -110,9 +110,9 @@ void t.test('servers that do not respond hold up no deployment', async t => {
 
 void t.test('a token that another problem reports is not listed again', async t => {
   const table: readonly [TokenOwner, Pick<Problem, 'code'> & Partial<Problem>, boolean][] = [
-    [setting('agent'), { code: 'no-servers', remedy: 'check acl.tokens.agent' }, false],
+    [setting('agent'), { code: 'no-servers', tokenKeys: ['acl.tokens.agent'] }, false],
     [setting('agent'), { code: 'no-servers', cause: 'ECONNREFUSED' }, true],
-    [setting('dns'), { code: 'no-servers', remedy: 'check acl.tokens.agent' }, true],
+    [setting('dns'), { code: 'no-servers', tokenKeys: ['acl.tokens.agent'] }, true],
     [setting('dns'), { code: 'not-enrolled', tokenKeys: ['acl.tokens.agent'] }, false],
     [setting('default'), { code: 'sync-denied', tokenKeys: ['acl.tokens.default'] }, true],
     [setting('replication'), { code: 'acl-replication-failing' }, false],
