@@ -1,16 +1,16 @@
 import { mapReusing, MemoList, type ListMemo, type Mapped } from '../../lib/data/memo-list.js'
 import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { combine } from '../combine/combine.js'
-import { contributionOf, type Contribution } from '../combine/contribution.js'
+import { contributionOf } from '../combine/contribution.js'
 import { recombine, type Combination } from '../combine/recombine.js'
 import { entriesOf } from '../complete/entries.js'
 import type { Disk } from '../disk/disk.js'
 import type { DiskFile } from '../disk/read-file.js'
-import type { ConfigContent } from '../read/content.js'
 import type { Combine } from './conflicts/resolve-conflicts.js'
 import { currentFile, type CurrentFile } from './current-file.js'
 import type { Memory } from './memory.js'
 import type { ContributionOf } from './versions.js'
+import { memoizeWeakly } from '../../lib/data/memoize.js'
 
 /** The pure functions that are too slow to repeat for each of thousands of unchanged files. */
 export interface Computations {
@@ -38,7 +38,7 @@ export function cached(): Computations {
     currentFiles: cachedCurrentFiles(memo),
     contributions(size) {
       if (lastContributions?.size !== size)
-        lastContributions = { size, compute: byContent(uncached.contributions(size)) }
+        lastContributions = { size, compute: memoizeWeakly(uncached.contributions(size)) }
       return lastContributions.compute
     },
     combine(versions, rules) {
@@ -66,14 +66,5 @@ function cachedCurrentFiles(memo: ListMemo): Computations['currentFiles'] {
     last = { items: files, results }
     lastKnown = known
     return new MemoList(results, memo)
-  }
-}
-
-function byContent(compute: ContributionOf): ContributionOf {
-  const results = new WeakMap<ConfigContent, Contribution>()
-  return content => {
-    const result = results.get(content) ?? compute(content)
-    results.set(content, result)
-    return result
   }
 }

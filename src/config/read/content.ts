@@ -157,19 +157,10 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
 })
 
 type Locator = Pick<ConfigContent, 'locate' | 'name'>
-type ParsedContentFields = Pick<
-  ConfigContent,
-  | 'file'
-  | 'blank'
-  | 'text'
-  | 'invalidParts'
-  | 'diagnostics'
-  | 'namedFiles'
-  | 'referenced'
-  | 'written'
-  | 'settings'
-  | 'origins'
-> & { readonly format: ConfigFormat; readonly originalPath: (path: Path) => Path }
+interface ParsedContentFields extends Omit<ConfigContent, 'parsed' | 'ok' | keyof Locator> {
+  readonly format: ConfigFormat
+  readonly originalPath: (path: Path) => Path
+}
 
 const recent = new RecentDocuments<ConfigContent>()
 

@@ -135,7 +135,7 @@ export class ReloadLog {
 }
 
 /** Returns the files that have errors. Command-line errors are excluded. */
-function filesWithErrors(diagnostics: Iterable<Diagnostic>): ReadonlySet<string> {
+export function filesWithErrors(diagnostics: Iterable<Diagnostic>): ReadonlySet<string> {
   const files = new Set<string>()
   for (const { severity, at } of diagnostics) if (severity === 'error' && at !== undefined) files.add(at.file)
   return files

@@ -6,7 +6,7 @@ import { FileLog } from './file-log.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
 import type { SettingsUpdate } from './live-settings.js'
 import { RecentReloads } from './recent-reloads.js'
-import { ReloadLog, type LoadTotals } from './reload-log.js'
+import { ReloadLog, type LoadTotals, filesWithErrors } from './reload-log.js'
 
 /** What applying a load has done. */
 export interface AppliedLoad extends Pick<ReloadReport, 'cause' | 'at' | 'took'> {
@@ -46,7 +46,7 @@ export class ReloadReports {
     metrics.gauge(
       'reload.broken_files',
       'Configuration files that contain an error',
-      () => invalidPaths(this.#last).size,
+      () => filesWithErrors(this.#last.diagnostics).size,
     )
     metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () =>
       Math.max(0, ...this.#errorTimes.map(since => (clock.monotonic() - since) / 1000)),
@@ -110,6 +110,3 @@ const totalsOf = ({ files }: ReloadReport): LoadTotals => ({
   services: files.reduce((sum, { services }) => sum + services, 0),
   checks: files.reduce((sum, { checks }) => sum + checks, 0),
 })
-
-const invalidPaths = ({ diagnostics }: ReloadReport): ReadonlySet<string> =>
-  new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
