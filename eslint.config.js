@@ -151,11 +151,7 @@ export default tseslint.config(
   },
   {
     // Wiring is easiest to follow in one piece, in the order in which the components start.
-    files: [
-      'src/app/roles/*-{role,server}.ts',
-      'src/config/resolve/stated.ts',
-      'src/http/server/server.ts',
-    ],
+    files: ['src/app/roles/*-{role,server}.ts', 'src/config/resolve/stated.ts', 'src/http/server/server.ts'],
     rules: { 'max-lines-per-function': 'off' },
   },
   {

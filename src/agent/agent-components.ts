@@ -1,5 +1,5 @@
 import type { SyncTarget } from '../catalog/index.js'
-import type { CheckReports, RunnerDependencies } from '../checks/index.js'
+import type { CheckReports, RunnerDependencies, CheckRunner } from '../checks/index.js'
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { isSingleServer, servedNodeAddress, type ConfigSource, type Settings } from '../config/index.js'
@@ -31,7 +31,6 @@ import type { ServiceSource } from './sources/source.js'
 import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks, type CreateRunner } from './checks/tag-checks.js'
-import type { CheckRunner } from '../checks/runner.js'
 
 export interface AgentDependencies {
   readonly settings: Settings

@@ -17,7 +17,7 @@ import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './problems
 import { templateProblems } from './consumers/template-problems.js'
 import { viewProblems } from './problems/view-problems.js'
 import type { ServedParts } from './serve-own-health.js'
-import type { CheckRunner } from '../checks/runner.js'
+import type { CheckRunner } from '../checks/index.js'
 
 interface AgentComponents extends ServedParts {
   /** Grows when the agent creates another runner. */

@@ -1,8 +1,7 @@
 import { Agent, watchCatalogNode } from '../agent/index.js'
 import { type AgentRole, type RoleDeps, hasOwnCatalog } from './roles/role.js'
 import type { Membership } from '../cluster/index.js'
-import { createCheckRunner } from '../checks/index.js'
-import type { CheckRunner } from '../checks/runner.js'
+import { createCheckRunner, type CheckRunner } from '../checks/index.js'
 
 /** Creates the agent, which has this node's services and checks. `runners` grows when it creates another runner. */
 export function openAgent(

@@ -17,9 +17,10 @@ import { openIdentities } from './cluster/identity.js'
 import { openMetrics } from './open-metrics.js'
 import { resolveNodeId } from '../agent/index.js'
 import { isSingleServer } from '../config/index.js'
+import type * as serverCode from './roles/open-server.js'
 
 /** The code that only servers load. */
-export type ServerCode = typeof import('./roles/open-server.js')
+export type ServerCode = typeof serverCode
 
 /** The parts that depend on the role. They are notified once they exist. */
 export type LaterParts = RunningParts & { gate?: GateRunner }

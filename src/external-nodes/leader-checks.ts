@@ -1,5 +1,5 @@
 import { exactNode, putCheckResults, reapCriticalService, type Catalog, type ExternalResult } from '../catalog/index.js'
-import { createCheckRunner, type AliasSource, type RunnerDependencies } from '../checks/index.js'
+import { createCheckRunner, type AliasSource, type RunnerDependencies, type CheckRunner } from '../checks/index.js'
 import type { CheckDefinition, Settings } from '../config/index.js'
 import { RoundLoop } from '../declared/index.js'
 import { pause } from '../lib/async/pause.js'
@@ -12,7 +12,6 @@ import { isCheckStatus, type CheckStatus } from '../model/catalog/health.js'
 import { noRuns, type Runs } from '../model/run-record.js'
 import type { AssignedCheck, CheckSource } from './check-sources.js'
 import { checkedBy, isNotChecked, isResult, notCheckedBy, withoutServer } from './outputs.js'
-import type { CheckRunner } from '../checks/runner.js'
 
 const concurrency = 128
 const resultsPerTransaction = 100

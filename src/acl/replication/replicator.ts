@@ -15,7 +15,7 @@ import {
   type ListedObject,
 } from './replicated-objects.js'
 import type { ReplicatedKind } from '../../catalog/acl/replication-state.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 /** An HTTP response from the primary datacenter. `index` is `X-Consul-Index`. */
 export interface PrimaryResponse {
@@ -176,7 +176,7 @@ function replicationError(source: string, kind: ReplicatedKind, response: Primar
       'the local ACLs stay unchanged until a server there is reachable',
     )
   const excerpt = response.body.trim().slice(0, 200)
-  if (response.status === 403 && saysUnknownToken(excerpt))
+  if (response.status === 403 && meansUnknownToken(excerpt))
     return failure(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')
   if (response.status === 403)
     return failure(

@@ -12,8 +12,8 @@ import type { ChangedChecks } from './check-changes.js'
 import { isInMaintenance } from './maintenance.js'
 import { identityOf } from './same-check.js'
 import type { TagChecks } from './tag-checks.js'
-import type { CheckRunner } from '../../checks/runner.js'
 import { memoizeWeakly } from '../../lib/data/memoize.js'
+import type { CheckRunner } from '../../checks/index.js'
 
 type CheckKey = Pick<ObservedCheck, 'key' | 'version' | 'kind'>
 

@@ -1,4 +1,4 @@
-import type { AliasSource } from '../../checks/index.js'
+import type { AliasSource, CheckRunner } from '../../checks/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
@@ -10,7 +10,6 @@ import type { PublishedStatus } from '../health-state.js'
 import type { LocalState } from '../local-state.js'
 import type { Marker } from '../reconcile/api-records.js'
 import { maintenanceCheckId } from './maintenance.js'
-import type { CheckRunner } from '../../checks/runner.js'
 
 const pollMs = 100
 const repeatMs = 1000

@@ -1,4 +1,4 @@
-import type { CheckReports } from '../../checks/index.js'
+import type { CheckReports, CheckRunner } from '../../checks/index.js'
 import { followService } from '../../checks/schema/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { deferred } from '../../lib/async/deferred.js'
@@ -11,7 +11,6 @@ import { fileKind } from '../sources/files/kind.js'
 import { isFromEarlierBoot } from './initial-states.js'
 import { isInMaintenance } from './maintenance.js'
 import { summarizeOutput } from './status-log.js'
-import type { CheckRunner } from '../../checks/runner.js'
 
 export type CreateRunner = (report: CheckReports['report'], onRun: (checkId: string) => void) => CheckRunner
 

@@ -6,7 +6,7 @@ import type { LocalState } from '../local-state.js'
 import { originText, type Entry } from '../sources/source.js'
 import type { Difference, Differences } from './compare.js'
 import { coversSame, startsUnproven } from './withhold-checks.js'
-import type { CheckRunner } from '../../checks/runner.js'
+import type { CheckRunner } from '../../checks/index.js'
 
 export interface ApplyDependencies {
   readonly local: LocalState

@@ -9,7 +9,7 @@ import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { isObject } from '../../lib/data/plain-data.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 /** Timeout for the primary datacenter. Short, because a client request waits for it. */
 const responseTimeoutMs = 3000
@@ -38,7 +38,7 @@ const primaryTokenResolver = (
 const primaryUnreachable = (source: string): MusterError =>
   new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
 
-const denialCode = (text: string): string => (saysUnknownToken(text) ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
+const denialCode = (text: string): string => (meansUnknownToken(text) ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
 
 interface ServerPermissionsDeps {
   readonly settings: Settings

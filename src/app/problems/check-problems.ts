@@ -5,7 +5,7 @@ import { count } from '../../lib/text/count.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 import type { ProblemSource } from './problem-list.js'
-import type { CheckRunner } from '../../checks/runner.js'
+import type { CheckRunner } from '../../checks/index.js'
 
 /** Names no check, so that every caller may see it. */
 export const lateCheckProblems =

@@ -6,7 +6,7 @@ import type { DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient } from '../api/client.js'
 import { tryReadOrigins } from '../../api-client/origins.js'
 import { optional } from './optional.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 /** An outage must not hold up the rest of the explanation. */
 const timeoutMs = 2000
@@ -26,7 +26,7 @@ export async function withQueryToken(client: ApiClient, verdict: DnsVerdictJson)
   const response = await client
     .request('GET', `${queryPath(verdict.Subject)}/execute`, { stale: '' }, undefined, AbortSignal.timeout(timeoutMs))
     .catch(() => undefined)
-  const isTokenGone = response?.status === 403 && saysUnknownToken(response.body)
+  const isTokenGone = response?.status === 403 && meansUnknownToken(response.body)
   return isTokenGone ? { ...verdict, InDNS: false, Cause: 'query-token' } : verdict
 }
 

@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import { drainLockKey } from '../../model/lock-keys.js'
 import type { Target } from './target.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 export const hiddenInstances = (what: string): MusterError =>
   new MusterError('CLI_HIDDEN', `ACLs hide some or all of ${what} from the token`, { status: 403 })
@@ -12,7 +12,7 @@ export async function withDrainRules(
   target: Pick<Target, 'node' | 'serviceId'>,
   names: readonly string[],
 ): Promise<unknown> {
-  if (!(error instanceof MusterError) || error.status !== 403 || saysUnknownToken(error.message)) return error
+  if (!(error instanceof MusterError) || error.status !== 403 || meansUnknownToken(error.message)) return error
   // Imported lazily, because only a denial needs the policy modules.
   const { ruleFor } = await import('../../policy/index.js')
   const { node, serviceId } = target

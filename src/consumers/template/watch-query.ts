@@ -7,7 +7,7 @@ import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery } from '../watch/index.js'
 import type { Input, QueryFailure, TemplateQueryResult } from './input.js'
 import type { TemplateQuery } from './queries/query.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 export interface TemplateApiResponse {
   readonly status: number
@@ -111,7 +111,7 @@ function validated(response: TemplateApiResponse, secrets: SecretMask): Template
   const { status, body, hint = '', isFiltered = false } = response
   if (status !== 200 && status !== 404) {
     const hintText = [secrets.mask(body, 0, 500).trim(), hint].filter(Boolean).join('; ')
-    if (status === 403 && saysUnknownToken(body))
+    if (status === 403 && meansUnknownToken(body))
       throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status, hint: hintText })
     throw new MusterError('TEMPLATE_QUERY', status === 403 ? 'permission denied' : `status ${status}`, {
       status,

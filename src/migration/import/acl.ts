@@ -8,7 +8,7 @@ import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
-import { saysUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
 
 /*
  * Imports ACL objects. Links are by name because each cluster assigns its own IDs. Tokens keep their accessor and
@@ -149,7 +149,7 @@ function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: 
 async function readToken(client: AgentClient, accessor: string): Promise<Fields | undefined> {
   const response = await client.request('GET', `/v1/acl/token/${accessor}`)
   if (response.status === 200) return fieldsOf(JSON.parse(response.body))
-  if (response.status === 404 || (response.status === 403 && saysUnknownToken(response.body))) return undefined
+  if (response.status === 404 || (response.status === 403 && meansUnknownToken(response.body))) return undefined
   throw unexpected(response)
 }
 

@@ -1,7 +1,7 @@
 // A response of the HTTP API has no error code, because its body is Consul's to the byte. These read the body.
 
 /** Whether the error text of a response means that the token does not exist. */
-export const saysUnknownToken = (text: string): boolean => text.includes('ACL not found')
+export const meansUnknownToken = (text: string): boolean => text.includes('ACL not found')
 
 /** Whether ACLs have rejected a request, as opposed to a proxy or another rule that responds with 403. */
 export const isAclRejection = ({ status, body }: { readonly status: number; readonly body: string }): boolean =>
