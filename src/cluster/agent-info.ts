@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { isMemberStatus, type AgentInfo, type MemberStatus } from '../catalog/index.js'
+import { MusterError } from '../lib/errors.js'
 import { DecodeError } from '../lib/json/decode-error.js'
 import { boolean, number, object, type Decoder } from '../lib/json/decoders.js'
 import { nodeNameError } from '../model/catalog/name-limits.js'
@@ -45,3 +46,6 @@ function agentError({ name, datacenter, address, wanAddress, ports }: AgentInfo)
     return 'a port is invalid'
   return nodeNameError(name)
 }
+
+export const wrongDatacenter = ({ name, datacenter }: AgentInfo, options?: { readonly hint: string }): MusterError =>
+  new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${name}' part of wrong datacenter '${datacenter}'`, options)

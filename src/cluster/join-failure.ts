@@ -10,6 +10,8 @@ export interface JoinFailure {
   readonly hint: string | undefined
   /** Set if the cause is that a running agent has this one's node ID. */
   readonly isClone?: true
+  /** For a failed join, the `ip:port` that was contacted. */
+  readonly target?: string | undefined
 }
 
 /** @param subject what failed, such as a server's name; omit it if the error names that */

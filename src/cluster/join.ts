@@ -18,11 +18,13 @@ export interface JoinAddressOptions {
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */
   readonly handshake: (address: string) => Promise<unknown>
-  /** Called for each address, with undefined if it responded. */
-  readonly onResult?: (address: string, error: unknown) => void
+  /** Called for each address, with undefined if it responded. `target` is its `ip:port`, if it has one. */
+  readonly onResult?: ((address: string, error: unknown, target?: string) => void) | undefined
   /** Resolves a host name to IP addresses. */
-  readonly resolve?: (host: string) => Promise<readonly string[]>
+  readonly resolve?: ((host: string) => Promise<readonly string[]>) | undefined
 }
+
+type Attempt = { readonly address: string; readonly target?: string; readonly error: unknown }
 
 /** Maximum number of addresses used per host name. More suggests a misconfigured name. */
 const maxResolved = 64
@@ -36,7 +38,7 @@ export async function joinAddresses(
   { port, handshake, onResult, resolve = addressesOf }: JoinAddressOptions,
 ): Promise<number> {
   const attempts = await Promise.all(
-    addresses.map(async address => {
+    addresses.map(async (address): Promise<readonly Attempt[]> => {
       const parsed = parseHostPort(address, port)
       if (isJoinString(address)) return [{ address: '<hidden>', error: joinTokenNotAllowedError() }]
       if (address.includes('='))
@@ -49,6 +51,7 @@ export async function joinAddresses(
         return await Promise.all(
           ips.map(async ip => ({
             address: ips.length > 1 ? `${address} (${ip})` : address,
+            target: hostPort(ip, parsed.port),
             error: await errorOf(() => handshake(hostPort(ip, parsed.port))),
           })),
         )
@@ -58,7 +61,7 @@ export async function joinAddresses(
     }),
   )
   const all = attempts.flat()
-  for (const { address, error } of all) onResult?.(address, error)
+  for (const { address, error, target } of all) onResult?.(address, error, target)
   const failures = all.filter(({ error }) => error !== undefined)
   if (failures.length > 0 && failures.length === all.length) {
     const hint = failures

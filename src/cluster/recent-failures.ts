@@ -1,4 +1,5 @@
 import type { Clock } from '../lib/async/clock.js'
+import { evictOldest } from '../lib/data/evict-oldest.js'
 import type { JoinFailure } from './join-failure.js'
 
 const maxFailures = 64
@@ -20,9 +21,8 @@ export class RecentFailures {
   set(key: string, failure: JoinFailure | undefined): void {
     this.#entries.delete(key)
     if (failure === undefined) return
-    const [oldest = ''] = this.#entries.keys()
-    if (this.#entries.size >= maxFailures) this.#entries.delete(oldest)
     this.#entries.set(key, { failure, at: this.#clock.monotonic() })
+    evictOldest(this.#entries, maxFailures)
   }
 
   list(): readonly JoinFailure[] {

@@ -153,6 +153,8 @@ export interface RaftServer {
   readonly voter: boolean
 }
 
+export type RaftConfiguration = { readonly index: number; readonly servers: readonly RaftServer[] }
+
 export interface OperatorReadOptions {
   /** Use what this server knows, even without a leader. */
   readonly stale?: boolean
@@ -162,7 +164,7 @@ export interface OperatorReadOptions {
  * Operator queries and actions on the servers. Those that need a leader reject with STORE_NO_LEADER if there is none.
  */
 export interface ClusterOperator {
-  raft(options?: OperatorReadOptions): Promise<{ readonly index: number; readonly servers: readonly RaftServer[] }>
+  raft(options?: OperatorReadOptions): Promise<RaftConfiguration>
   /** Rejects with CLUSTER_UNKNOWN_PEER: `id "x" was not found in the Raft configuration`. */
   removePeer(by: { readonly id: string } | { readonly address: string }, cause?: Cause): Promise<void>
   /** Transfers leadership to the given server, or to the best candidate. */

@@ -2,7 +2,7 @@ import type { Test } from 'tap'
 import t from 'tap'
 import { Catalog, register, type Instance } from '../../src/catalog/index.js'
 import { createRpcClient } from '../../src/cluster/rpc/index.js'
-import { openViews, ViewHub } from '../../src/cluster/index.js'
+import { ViewHub, Views } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { createDnsServer, type DnsServerDeps } from '../../src/dns/index.js'
 import { slowClock } from '../support/scaled-clock.js'
@@ -26,7 +26,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   await cluster.start()
   const rpc = createRpcClient({ clock: systemClock })
   let addresses = [`127.0.0.1:${cluster.ports.lan}`]
-  const views = openViews({
+  const views = new Views({
     rpc,
     servers: testSelector(rpc, () => addresses),
     clock: slowClock,

@@ -1,5 +1,5 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
-import { createCoordinates, datacenterSize, type Coordinates, type Membership } from '../../cluster/index.js'
+import { Coordinates, datacenterSize, type Membership } from '../../cluster/index.js'
 import type { RpcClient } from '../../cluster/rpc/index.js'
 import type { ClusterDeps } from './deps.js'
 
@@ -10,7 +10,7 @@ export function openCoordinates(
   send: (update: CoordinateUpdate) => Promise<void>,
   client: Pick<RpcClient, 'call'> = rpc.agentRpc,
 ): Coordinates {
-  const coordinates = createCoordinates({
+  const coordinates = new Coordinates({
     enabled: !settings.cluster.disableCoordinates,
     id: nodeId,
     node: settings.nodeName,

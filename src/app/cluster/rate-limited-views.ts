@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isNeverCurrent, openViews, type Views, type ViewsOptions } from '../../cluster/index.js'
+import { isNeverCurrent, Views, type ViewsOptions } from '../../cluster/index.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { Settings } from '../../config/index.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
@@ -38,7 +38,7 @@ export class RateLimitedViews {
       this.#cache.entryFetchRate > 0
         ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
         : undefined
-    const views = openViews({ ...options, rateLimit, token: () => this.#tokens.dns })
+    const views = new Views({ ...options, rateLimit, token: () => this.#tokens.dns })
     this.#byDatacenter.set(datacenter, views)
     return views
   }

@@ -1,12 +1,11 @@
 import type { Catalog } from '../../catalog/index.js'
 import {
   catalogServerStore,
-  createWan,
   decorateMembership,
   memberCounts,
+  Wan,
   type ClusterMembership,
   type Membership,
-  type Wan,
   type WanServerStore,
 } from '../../cluster/index.js'
 import type { ClusterDeps } from './deps.js'
@@ -19,7 +18,7 @@ export function openWan(deps: ClusterDeps, catalog: Catalog, membership: () => C
   const { cluster } = settings
   const { addresses, autoJoin } = openAutoJoin(deps, 'wan')
   const directory: WanServerStore = catalogServerStore(catalog, cluster.reconnectTimeoutWan)
-  const wan = createWan({
+  const wan = new Wan({
     self: () => ({
       ...selfServer(settings, nodeId, rpc.server),
       ...(rpc.guard.id !== undefined && { clusterId: rpc.guard.id }),

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Catalog } from '../../catalog/index.js'
-import { catalogAutopilotStore, EtcdFailover, openFormation, type OpenedFormation } from '../../cluster/index.js'
+import { catalogAutopilotStore, EtcdFailover, Formation } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import { damagedTag } from '../../model/catalog/health.js'
 import type { Store } from '../../store/index.js'
@@ -39,7 +39,7 @@ export function raftBackend(deps: RoleDeps, damage: DamageMark): ServerBackend {
   const targets = openAutoJoin(deps, 'lan')
   const peers = sharedPeers(deps, () => catalog)
   const isSetUp = settings.enrollment === 'done' || initFileIn(config.initial.load) !== undefined
-  const formation: OpenedFormation = openFormation({
+  const formation: Formation = new Formation({
     self: selfServer(settings, nodeId, rpc.server),
     dataDir: settings.dataDir,
     expect: settings.bootstrapExpect,
@@ -136,7 +136,7 @@ export function raftBackend(deps: RoleDeps, damage: DamageMark): ServerBackend {
   }
 }
 
-function startFailover(deps: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
+function startFailover(deps: RoleDeps, formation: Formation, process: EtcdProcess): void {
   const { nodeId, rpc, clock, log, closers } = deps
   const failover = new EtcdFailover({
     self: nodeId,
@@ -150,7 +150,7 @@ function startFailover(deps: RoleDeps, formation: OpenedFormation, process: Etcd
   closers.own('failover', failover)
 }
 
-function registerRaftMetrics({ metrics }: RoleDeps, formation: OpenedFormation): void {
+function registerRaftMetrics({ metrics }: RoleDeps, formation: Formation): void {
   metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
     Number(formation.leader.isSelf),
   )

@@ -82,7 +82,7 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
     portChecks: new PortChecks(context),
     history: new HistoryCheck(context),
     updatePeerAddresses,
-    ...createRaftOperations(options, context),
+    ...createRaftOperations(context),
   }
 }
 
@@ -92,10 +92,8 @@ const createMemberContext = (
   admin: EtcdAdmin,
   member: LocalEtcdMember,
 ): MemberContext => ({
-  self: options.self,
-  expect: options.expect,
+  ...options,
   files: group.files,
-  etcdProcess: options.etcdProcess,
   admin,
   member,
   knownServers: group.knownServers,
@@ -103,15 +101,11 @@ const createMemberContext = (
   record: group.record,
   failures: new RecentFailures(options.clock, failureTtlMs),
   rpc: options.client,
-  clock: options.clock,
-  log: options.log,
   recordRaftChange: (action, id, cause) => {
     const server = id === options.self.id ? options.self : group.knownServers.get(id)
     options.recordChange?.({ Kind: 'raft', Action: action, Node: server?.name, ID: id }, cause)
   },
   signal: group.signal,
-  aclToken: options.aclToken ?? (() => ''),
-  agentToken: options.agentToken,
   newId: options.newId ?? randomUUID,
   openStore: async () =>
     options.openStore({
@@ -121,22 +115,12 @@ const createMemberContext = (
         options.etcdProcess.setWritePauser(pauser)
       },
     }),
-  singleServerCatalog: options.singleServerCatalog,
-  onBootstrapFailed: options.onBootstrapFailed,
-  restart: options.restart,
 })
 
 /** Builds the Raft operator API, which any server serves, and the periodic tasks that only the leader runs. */
-function createRaftOperations(
-  options: FormationOptions,
-  context: MemberContext,
-): Pick<FormationDeps, 'raft' | 'leaderTasks'> {
-  const {
-    autopilotStore,
-    holdTimeout,
-    etcdResponds = address => options.etcdProcess.isPeerReachable(address),
-  } = options
-  const { self, admin, member, knownServers, isDamaged, rpc, clock, log, recordRaftChange } = context
+function createRaftOperations(context: MemberContext): Pick<FormationDeps, 'raft' | 'leaderTasks'> {
+  const { self, etcdProcess, member, knownServers, isDamaged, autopilotStore, clock, log } = context
+  const { etcdResponds = address => etcdProcess.isPeerReachable(address) } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(context) : callKnownServer(context, id, methods.status, {})
   const msSinceContact = (id: string): number | undefined => knownServers.msSinceContact(id)
@@ -146,33 +130,18 @@ function createRaftOperations(
     configurationStore: autopilotStore,
     servers: () => member.raftServers(),
     knownServer: id => knownServers.get(id),
-    memberStatus: id => options.memberStatus?.(id) ?? (isRejected(options, context, id) ? 'left' : undefined),
+    memberStatus: id => context.memberStatus?.(id) ?? (isRejected(context, id) ? 'left' : undefined),
     isDamaged,
     msSinceContact,
     remove: id => raft.remove(id, { reason: 'autopilot removes dead servers' }),
     etcdResponds: ({ address }) => etcdResponds(address),
     raftStatus: ({ id }) => fetchRaftStatus(id),
   })
-  const raft = new RaftOperator({
-    self: self.id,
-    admin,
-    member,
-    knownServers,
-    isDamaged,
-    rpc,
-    clock,
-    autopilot,
-    autopilotStore,
-    holdTimeout,
-    recordRaftChange,
-  })
+  const raft = new RaftOperator({ ...context, self: self.id, autopilot })
   const canPromote = (id: string): boolean => autopilot.canPromote(id)
   const learners = new Learners({
-    rejectionOf: id => currentRejection(options, context, { id, info: knownServers.get(id) }),
-    admin,
-    clock,
-    log,
-    recordRaftChange,
+    ...context,
+    rejectionOf: id => currentRejection(context, { id, info: knownServers.get(id) }),
     msSinceContact,
     raftStatus: fetchRaftStatus,
     canPromote,
@@ -186,6 +155,6 @@ function createRaftOperations(
 }
 
 /** Autopilot removes such a voter like one that has left. It may have been replaced while it was down. */
-const isRejected = ({ catalog }: FormationOptions, { self, knownServers }: MemberContext, id: string): boolean =>
+const isRejected = ({ catalog, self, knownServers }: MemberContext, id: string): boolean =>
   catalog !== undefined
   && raftRejection(catalog, { id, info: id === self.id ? self : knownServers.get(id) }) !== undefined

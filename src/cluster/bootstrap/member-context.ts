@@ -1,66 +1,40 @@
-import type { Clock } from '../../lib/async/clock.js'
 import type { EtcdAdmin, Store } from '../../store/index.js'
 import { MusterError } from '../../lib/errors.js'
-import type { Logger } from '../../lib/telemetry/index.js'
-import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { RecentFailures } from '../recent-failures.js'
 import type { RpcClient, RpcMethod } from '../rpc/index.js'
-import type { ServerInfo } from '../types.js'
 import { pause } from '../../lib/async/pause.js'
 import type { KnownLanServers } from './discovery/known-servers.js'
 import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
-import type { SingleServerCatalog } from './options.js'
+import type { FormationOptions } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 import type { RecordRaftChange } from './types.js'
 import { lanAddress } from '../addresses.js'
 
 /** The dependencies of the functions that bootstrap, join, leave or recover an etcd cluster on this server. */
-export interface MemberContext {
-  /** This server. */
-  readonly self: ServerInfo
-  /** Its `bootstrap_expect`, or 0. */
-  readonly expect: number
+export interface MemberContext extends Omit<FormationOptions, 'openStore'> {
   readonly files: FormationFiles
-  /** The local etcd process. */
-  readonly etcdProcess: EtcdProcess
   /** Lists every voter with a name; see `raft/voter-names.ts`. */
   readonly admin: EtcdAdmin
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
   readonly knownServers: KnownLanServers
-  /** Whether a server's copy of the data is known to be damaged. */
   readonly isDamaged: (id: string) => boolean
   /** The state persisted in `servers.json`: cluster ID, bootstrap vote and known servers. */
   readonly record: FormationRecord
   /** Why the last attempt to bootstrap or join has failed or is waiting (`job`), or etcd may not start. */
   readonly failures: RecentFailures
   readonly rpc: Pick<RpcClient, 'call'>
-  readonly clock: Clock
-  readonly log: Logger
   readonly recordRaftChange: RecordRaftChange
   /** Aborted when the server leaves or stops. */
   readonly signal: AbortSignal
-  /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
-  readonly aclToken: () => string
-  /** Returns the agent token, if `muster init` or `muster join` has set this machine up. */
-  readonly agentToken?: (() => string | undefined) | undefined
-  /** Returns a unique ID for a bootstrap candidacy or a join attempt. */
   readonly newId: () => string
   readonly openStore: () => Promise<Store>
-  /** The catalog from this server's time as a single server without etcd, if any. */
-  readonly singleServerCatalog: SingleServerCatalog | undefined
-  readonly onBootstrapFailed: ((error: unknown) => void) | undefined
-  /** Restarts the agent in place. */
-  readonly restart: () => void
 }
 
 /** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */
-export const hasCatalogToImport = ({
-  singleServerCatalog,
-}: {
-  readonly singleServerCatalog?: SingleServerCatalog | undefined
-}): boolean => (singleServerCatalog?.summary.records ?? 0) > 0
+export const hasCatalogToImport = ({ singleServerCatalog }: Pick<MemberContext, 'singleServerCatalog'>): boolean =>
+  (singleServerCatalog?.summary.records ?? 0) > 0
 
 /** Polls the local etcd until `condition` is true. Returns false on abort or after `ms`. */
 export async function pollUntil(

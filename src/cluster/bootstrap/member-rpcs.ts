@@ -1,13 +1,11 @@
 // Handlers for the RPCs that the servers of a datacenter send each other to elect the server that bootstraps the etcd
 // cluster, to join it, and to operate Raft.
 
-import type { CatalogReads } from '../../catalog/index.js'
 import { checkJoinPermission, joinRequirements } from './join/join-permission.js'
 import type { RaftCandidate } from './join/raft-rejection.js'
 import { MusterError, errorCode } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
-import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
-import type { PortChecks } from './discovery/port-checks.js'
+import { handleVoteRequest, isVoteValid } from './discovery/bootstrap-votes.js'
 import { compareLog } from './join/history-check.js'
 import { checkJoinerVersion } from './join/version-check.js'
 import { runningOriginal } from './join/running-original.js'
@@ -16,35 +14,21 @@ import { awaitedVoters } from './raft/first-majority.js'
 import type { ServerGroup } from './discovery/server-group.js'
 import type { MemberContext } from './member-context.js'
 import { methods, type ServerRaftStatus } from '../server-messages.js'
-import type { RaftOperator } from './raft/raft-operator.js'
-import type { RaftPosition } from './recovery/position.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
-import type { ServerInfo } from '../types.js'
+import { wrongDatacenter } from '../agent-info.js'
+import type { FormationDeps } from './formation-deps.js'
 import { unknownPeer } from './raft/unknown-peer.js'
+import type { FormationPhaseState } from './state-machine/state.js'
 import { versionConflict } from '../../store/etcd/supervisor/index.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
-export interface MemberRpcDeps {
-  readonly context: MemberContext
+export interface MemberRpcDeps extends Pick<FormationDeps, 'context' | 'search' | 'raft' | 'portChecks'> {
   /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
-  readonly catalog: CatalogReads | undefined
   readonly rejectionOf: (candidate: RaftCandidate) => Promise<Error | undefined>
-  readonly operator: RaftOperator
-  readonly portChecks: PortChecks
   /** The ID of the cluster in which this server is a voter, if any. */
   readonly cluster: () => string | undefined
-  readonly bootstrapState: () => BootstrapState
-  /** Persists a changed bootstrap vote before it returns. */
-  readonly updateBootstrapState: (bootstrapState: BootstrapState) => void
-  /** Reports an etcd version conflict with the server that would bootstrap the cluster. */
-  readonly reportConflict: (error: MusterError) => void
-  /** Whether this server may cast a bootstrap vote. */
-  readonly mayVote: () => boolean
-  /** The ID of this server's join attempt in progress, if any. */
-  readonly joinAttemptId: () => string | undefined
-  /** This server's Raft position during `raft/peers.json` recovery. */
-  readonly position: () => RaftPosition | undefined
+  readonly state: () => FormationPhaseState
 }
 
 /** Registers the RPCs that servers use during and after cluster formation. */
@@ -55,29 +39,30 @@ export function registerServerHandlers(group: ServerGroup, deps: MemberRpcDeps):
 }
 
 function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
-  const { context, bootstrapState, updateBootstrapState, mayVote, reportConflict, cluster, position } = deps
+  const { context, search, cluster, state } = deps
   methods.requestVote.handle(group, openToServers, async ({ from, hasCatalog, token, etcd }) => {
     const version = await context.etcdProcess.programVersion()
     const clusterId = cluster()
     if (clusterId !== undefined) return { cluster: clusterId }
-    if (!mayVote()) return { granted: false, to: '' }
+    const mayVote = state().phase === 'searching' && context.record.data.removed !== true
+    if (!mayVote) return { granted: false, to: '' }
     const candidate = { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: etcd }
     const conflict = versionConflict(
       { name: `server ${context.self.name}`, version, isJoining: true },
       { agreed: undefined, members: [candidate] },
     )
     if (conflict !== undefined) {
-      reportConflict(conflict)
+      search.reportConflict(conflict)
       throw conflict
     }
-    const { state: nextState, response } = handleVoteRequest(bootstrapState(), { id: from, hasCatalog }, token)
-    updateBootstrapState(nextState)
+    const { state: nextState, response } = handleVoteRequest(search.state, { id: from, hasCatalog }, token)
+    search.setElectionState(nextState)
     return response
   })
-  methods.verifyVote.handle(group, openToServers, ({ token }) => ({ isValid: isVoteValid(bootstrapState(), token) }))
+  methods.verifyVote.handle(group, openToServers, ({ token }) => ({ isValid: isVoteValid(search.state, token) }))
   methods.recovery.handle(group, openToServers, () => {
-    const localPosition = position()
-    if (localPosition !== undefined) return localPosition
+    const current = state()
+    if (current.phase === 'recovering' && current.position !== undefined) return current.position
     throw new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', {
       status: 409,
     })
@@ -85,12 +70,13 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
 }
 
 function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
-  const { context, admission, cluster, joinAttemptId, catalog, rejectionOf } = deps
+  const { context, admission, cluster, state, rejectionOf } = deps
+  const { catalog } = context
   methods.joinRaft.handle(group, joinRequirements, async (request, caller) => {
     const { server, peerUrl, token: attemptId, agentToken, etcd } = request
     const clusterId = cluster()
     if (clusterId === undefined) return { wait: `server ${context.self.name} is not part of the cluster yet` }
-    checkDatacenter(server, context.self)
+    if (server.datacenter !== context.self.datacenter) throw wrongDatacenter(server)
     const rejection = await rejectionOf({ id: server.id, info: server, agentToken })
     // A removed server has no valid token. The other rejections name members, so they follow the authorization.
     if (rejection !== undefined && errorCode(rejection) === 'ACL_DENIED') throw rejection
@@ -105,7 +91,10 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     const response = await admission.admit({ server, peerUrl, attemptId }, clusterId)
     return { ...response, minVoters: awaitedVoters(context) }
   })
-  methods.joinStatus.handle(group, openToServers, ({ token }) => ({ entering: joinAttemptId() === token }))
+  methods.joinStatus.handle(group, openToServers, ({ token }) => {
+    const current = state()
+    return { entering: current.phase === 'joining' && current.attemptId === token }
+  })
   methods.updateAddress.handle(group, serversOnly, async ({ id, peerUrl }) => {
     const original = await runningOriginal(context, id, peerUrl, catalog)
     if (original !== undefined) throw cloneError(original, original)
@@ -118,13 +107,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
   })
 }
 
-/** @throws MusterError CLUSTER_WRONG_DATACENTER */
-export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerInfo): void {
-  if (datacenter !== self.datacenter)
-    throw new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${name}' part of wrong datacenter '${datacenter}'`)
-}
-
-function registerMemberHandlers(group: ServerGroup, { context, operator, portChecks, cluster }: MemberRpcDeps): void {
+function registerMemberHandlers(group: ServerGroup, { context, raft, portChecks, cluster }: MemberRpcDeps): void {
   methods.checkPorts.handle(group, openToServers, request => portChecks.handle(request))
   methods.compareLog.handle(group, serversOnly, request => compareLog(context, request))
   methods.status.handle(group, openToServers, () => localServerStatus(context))
@@ -135,12 +118,12 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, portChe
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
   methods.remove.handle(group, serversOnly, async ({ id, cause = { reason: 'another server requested it' } }) => {
-    if (!(await operator.remove(id, cause)))
+    if (!(await raft.remove(id, cause)))
       throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
     await context.member.poll()
   })
-  methods.moveLeader.handle(group, serversOnly, ({ to }) => operator.transferLeaderFromHere(to))
-  methods.health.handle(group, serversOnly, () => operator.healthAsLeader())
+  methods.moveLeader.handle(group, serversOnly, ({ to }) => raft.transferLeaderFromHere(to))
+  methods.health.handle(group, serversOnly, () => raft.healthAsLeader())
   methods.security.handle(group, serversOnly, () => context.etcdProcess.security)
   methods.setSecurity.handle(group, serversOnly, async security => {
     await context.etcdProcess.changePeerSecurity(security)

@@ -7,6 +7,7 @@ import { methods } from '../server-messages.js'
 import type { AgentInfo, ServerInfo } from '../types.js'
 import type { KnownAddresses } from './known-addresses.js'
 import type { ServerPool } from './server-pool.js'
+import { wrongDatacenter } from '../agent-info.js'
 
 export interface ClientJoinerDeps {
   /** This agent's advertised identity. A function because ports are known only after binding. */
@@ -91,7 +92,7 @@ export class ClientJoiner {
       id = received
     }
     const response = await methods.hello.call(rpc, address, hello, { anyCluster, onClusterId })
-    if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
+    if (response.datacenter !== local.datacenter) throw otherDatacenter(response.self)
     const servers = [...response.servers, ...asServer(response.self)]
     return {
       address,
@@ -107,7 +108,7 @@ export class ClientJoiner {
   }
 }
 
-export const wrongDatacenter = (other: AgentInfo): MusterError =>
-  new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`, {
+export const otherDatacenter = (other: AgentInfo): MusterError =>
+  wrongDatacenter(other, {
     hint: 'a client agent belongs to the datacenter of its servers: set datacenter (-datacenter)',
   })

@@ -7,7 +7,7 @@ import { asServer } from '../member-entries.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { methods, type Hello, type HelloResponse } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
-import { wrongDatacenter } from './client-joiner.js'
+import { otherDatacenter } from './client-joiner.js'
 import type { ServerPool } from './server-pool.js'
 import type { ServerSearchDeps } from './server-search.js'
 
@@ -48,7 +48,7 @@ export class IncomingHandshakes {
   #handleHandshake({ from, known, isRequested }: Hello, authorize: RpcCaller['authorize']): HelloResponse {
     const { pool, self } = this.#deps
     const local = self()
-    if (from !== undefined && from.datacenter !== local.datacenter) throw wrongDatacenter(from)
+    if (from !== undefined && from.datacenter !== local.datacenter) throw otherDatacenter(from)
     const announced = [...known, ...(from === undefined ? [] : asServer(from))].filter(
       ({ datacenter }) => datacenter === local.datacenter,
     )

@@ -1,6 +1,7 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import { compareText } from '../../lib/text/text-order.js'
 import { isTimeout, isUnreachable, unreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { memberMethods } from '../membership/membership-messages.js'
 import { lanAddress } from '../addresses.js'
@@ -233,7 +234,7 @@ export class ServerPool {
   /** Returns whether the servers have changed. Of two entries with the same ID, the later one applies. */
   #set(servers: readonly ServerInfo[]): boolean {
     const unique = [...new Map(servers.map(info => [info.id, info])).values()].slice(-maxServers)
-    const sorted = unique.sort((a, b) => compare(a.id, b.id))
+    const sorted = unique.sort((a, b) => compareText(a.id, b.id))
     if (JSON.stringify(sorted) === JSON.stringify(this.#servers)) return false
     const rank = ({ id }: ServerInfo): number => hash(`${this.#options.agentId} ${id}`)
     this.#servers = sorted
@@ -241,8 +242,6 @@ export class ServerPool {
     return true
   }
 }
-
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 /** FNV-1a with a finalizer, so that similar strings get very different hashes. */
 function hash(text: string): number {

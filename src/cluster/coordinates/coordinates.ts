@@ -55,14 +55,6 @@ export interface CoordinatesOptions {
   readonly log: Logger
 }
 
-/** Maintains this agent's network coordinate within its datacenter. */
-export interface Coordinates {
-  /** Undefined if coordinates are disabled. */
-  readonly local: Coordinate | undefined
-  start(): void
-  close(): void
-}
-
 /** The RPC whose round trip is measured. It returns the callee's coordinate, or null if it has none. */
 const pingMethod = new RpcMethod('coordinate/ping', anything, value => readCoordinate(value) ?? null)
 
@@ -77,11 +69,10 @@ const largeClusterSize = 128
 const report = { perSecond: 64, minMs: 15_000, maxMs: 600_000 }
 
 /**
- * Creates the coordinate tracker. It responds to pings immediately but measures only after {@link Coordinates.start}.
+ * Maintains this agent's network coordinate within its datacenter. It responds to pings immediately, but measures only
+ * after {@link Coordinates.start}.
  */
-export const createCoordinates = (options: CoordinatesOptions): Coordinates => new CoordinateTracker(options)
-
-class CoordinateTracker implements Coordinates {
+export class Coordinates {
   readonly #options: CoordinatesOptions
   readonly #estimator: CoordinateEstimator
   readonly #neighbors: Neighbors<Member>
@@ -108,6 +99,7 @@ class CoordinateTracker implements Coordinates {
     pingMethod.handle(server, { ...openToAgents, bodyLimit: 1024 }, () => this.local ?? null)
   }
 
+  /** Undefined if coordinates are disabled. */
   get local(): Coordinate | undefined {
     return this.#options.enabled ? this.#estimator.coordinate : undefined
   }

@@ -6,7 +6,7 @@ import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
 import { readEncryptionKey, type Keyring } from '../../lib/tls/index.js'
 import type { Member, ServerInfo } from '../types.js'
 import { pinnedWanAddress } from '../wan/known-servers.js'
-import type { Wan } from '../wan/types.js'
+import type { Wan } from '../wan/wan.js'
 import { changeKeyring, listKeys } from './keyring-handlers.js'
 import {
   keyringMethods,

@@ -59,7 +59,7 @@ export class ClusterMembership implements Membership {
   #isClosed = false
 
   constructor(options: MembershipOptions) {
-    const { catalog, stalls, clock, random, log, reconnectTimeout, formation } = options
+    const { catalog, stalls, clock, log, formation } = options
     this.#options = options
     this.#catalog = catalog
     this.#lists = new MemberLists(options, () => this.#status)
@@ -74,7 +74,7 @@ export class ClusterMembership implements Membership {
     const countsAsAlive = (id: string): boolean =>
       options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
     // No member can fail until it has had time, from `respondingSince`, to send a heartbeat to this server.
-    const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
+    const deps = { ...options, countsAsAlive, respondingSince: () => this.#startedAt }
     // The leases that this server grants to members record it as their `holder`.
     const holder = options.self().id
     const overload = this.#overload
@@ -82,21 +82,18 @@ export class ClusterMembership implements Membership {
       ...deps,
       holder,
       overload,
-      stalls,
-      random,
-      onOwnReboot: options.onOwnReboot,
       replacedAgent: beat => replacedAgent(guard, beat),
     })
     const investigate = openInvestigator(options, this.#lists, { agents: this.#heartbeats.agents, overload })
     const guard = { ...deps, investigate, agentRpc: options.calls?.agentRpc ?? options.calls?.client }
-    this.#localHeartbeat = new LocalHeartbeat({ beat: () => this.#beat(), clock, random, log })
+    this.#localHeartbeat = new LocalHeartbeat({ ...deps, beat: () => this.#beat() })
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       isCatalogLoaded: () => catalog.loaded,
       clock,
       log,
       leaderTasks: [
-        livenessTask({ ...deps, stalls, investigate }),
+        livenessTask({ ...deps, investigate }),
         reconcileTask(deps),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
@@ -198,16 +195,7 @@ export class ClusterMembership implements Membership {
   }
 
   stats(): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
-    const { formation, self, expect, encrypted, store } = this.#options
-    return membershipStats({
-      membership: this,
-      catalog: this.#catalog,
-      formation,
-      self: self(),
-      expect,
-      store,
-      encrypted,
-    })
+    return membershipStats(this, this.#options)
   }
 
   join(addresses: readonly string[], wan: boolean): Promise<number> {
@@ -283,7 +271,7 @@ export class ClusterMembership implements Membership {
   }
 
   #registerHandlers(server: RpcServer): void {
-    const { self, formation, probeKey, machine, log } = this.#options
+    const { formation, probeKey, machine } = this.#options
     server.setLoad(() => this.#overload.retryAfterMs)
     registerProbeHandler(server, {
       probeKey,
@@ -291,18 +279,15 @@ export class ClusterMembership implements Membership {
       statusReport: () => (this.#localHeartbeat.isAccepted ? undefined : machine.statusReport()),
     })
     registerMembershipHandlers(server, {
+      ...this.#options,
       membership: this,
       lists: this.#lists,
       heartbeats: this.#heartbeats,
-      catalog: this.#catalog,
       isTaskLeader: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
-      self,
       leave: id => this.#departures.markLeft(id),
       restart: (id, plan) => this.#departures.markRestarting(id, plan),
-      onReport: this.#options.onReport,
       handlesHello: formation === undefined,
-      log,
     })
   }
 

@@ -1,18 +1,15 @@
-import { becomeLeader, type Catalog, type CatalogReads } from '../../catalog/index.js'
+import { becomeLeader, type CatalogReads } from '../../catalog/index.js'
 import { compareText } from '../../lib/text/text-order.js'
-import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { LeaseId } from '../../store/index.js'
-import type { Logger } from '../../lib/telemetry/index.js'
-import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { pause } from '../../lib/async/pause.js'
-import type { Formation } from '../bootstrap/types.js'
 import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import type { MembershipOptions } from './types.js'
+import type { Formation } from '../bootstrap/etcd-formation.js'
 
 /**
  * Elects the server that runs the leader tasks: work that one server does for all, such as marking members as failed
@@ -80,12 +77,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
 /** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per TTL. */
 const leaderTtl = shortestTimings.markerMs
 
-export interface LeaseElectionDeps {
-  readonly self: () => ServerInfo
-  readonly catalog: Catalog
-  readonly clock: Clock
-  readonly log: Logger
-}
+type LeaseElectionDeps = Pick<MembershipOptions, 'self' | 'catalog' | 'clock' | 'log'>
 
 /**
  * An election among servers that share an external etcd. The first server to write the leased leader key
@@ -110,12 +102,12 @@ class LeaseElection implements Election {
 
   leaderAddress(): string {
     const holder = this.#holder()
-    return holder === undefined ? '' : hostPort(holder.address, holder.ports.lan)
+    return holder === undefined ? '' : lanAddress(holder)
   }
 
   leaderRaftAddress(): string {
     const holder = this.#holder()
-    return holder === undefined ? '' : hostPort(holder.address, holder.ports.raft)
+    return holder === undefined ? '' : raftAddress(holder)
   }
 
   start(): void {
@@ -189,9 +181,10 @@ class LeaseElection implements Election {
 }
 
 /** Returns the kind of election that a server's store requires. */
-export function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
+export function electionOf(options: MembershipOptions): Election {
+  const { store, self, formation, catalog } = options
   if (store === 'single-server') return singleServerElection(self)
-  if (store === 'external-etcd') return new LeaseElection({ self, catalog, clock, log })
+  if (store === 'external-etcd') return new LeaseElection(options)
   if (formation === undefined) throw new TypeError('the raft store requires a formation')
   return raftElection(formation, catalog, self)
 }

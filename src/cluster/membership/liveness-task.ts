@@ -1,24 +1,14 @@
-import {
-  memberLeft,
-  membersFailed,
-  membersSilent,
-  reapMember,
-  type Catalog,
-  type MemberRecord,
-} from '../../catalog/index.js'
-import type { Clock } from '../../lib/async/clock.js'
-import type { StallClock } from '../../lib/async/stall-clock.js'
-import type { Duration } from '../../lib/time/duration.js'
+import { memberLeft, membersFailed, membersSilent, reapMember, type MemberRecord } from '../../catalog/index.js'
 import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
-import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { fixedTimings, timingsOf } from '../timings.js'
 import { maxProbed } from './probes/probe-messages.js'
 import { isSilence, newSuspect, nextStatus, withFinding, type Finding, type Suspect } from './probes/suspects.js'
 import { leftMemberTtl } from './reconcile-task.js'
-import type { LeaderTask } from './types.js'
+import type { LeaderTask, MembershipOptions } from './types.js'
 import { silenceCause } from './causes.js'
 import type { Cause, Change } from '../../model/changes.js'
 
@@ -27,19 +17,16 @@ import type { Cause, Change } from '../../model/changes.js'
  * the member has failed, has left, or is silent (alive without heartbeats).
  */
 
-export interface LivenessDeps {
-  readonly catalog: Catalog
+export interface LivenessDeps extends Pick<
+  MembershipOptions,
+  'catalog' | 'reconnectTimeout' | 'stalls' | 'clock' | 'log'
+> {
   /** Whether a member is alive without a marker, as a single server is. */
   readonly countsAsAlive: (id: string) => boolean
   /** Returns a finding for each member, in the same order. Never rejects. */
   readonly investigate: (members: readonly MemberRecord[]) => Promise<readonly Finding[]>
-  /** How long a failed member stays listed. */
-  readonly reconnectTimeout: Duration
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   readonly respondingSince: () => number
-  readonly stalls: StallClock
-  readonly clock: Clock
-  readonly log: Logger
 }
 
 /**

@@ -1,21 +1,8 @@
-import type { CatalogReads } from '../../catalog/index.js'
 import { raftAddress } from '../addresses.js'
 import { configurationText } from '../bootstrap/raft/raft-stats.js'
-import type { Formation } from '../bootstrap/types.js'
-import type { Membership, ServerInfo } from '../types.js'
+import type { Membership } from '../types.js'
 import { memberCounts } from '../member-entries.js'
-
-export interface MembershipStatsDeps {
-  readonly membership: Pick<Membership, 'members' | 'wanMembers' | 'leader' | 'peers' | 'datacenters'>
-  readonly catalog: CatalogReads
-  /** Manages this server's etcd member; undefined unless `store` is `raft`. */
-  readonly formation: Formation | undefined
-  readonly self: ServerInfo
-  /** `bootstrap_expect`. */
-  readonly expect: number
-  readonly store: 'single-server' | 'raft' | 'external-etcd'
-  readonly encrypted: boolean
-}
+import type { MembershipOptions } from './types.js'
 
 /**
  * Consul 1.10's protocol versions, for tools that read them; and statistics that muster does not have, with Consul's
@@ -36,15 +23,12 @@ const raftVersions = {
 const singleServerTerms = { term: '1', last_log_term: '1' }
 
 /** Returns the cluster sections of `muster info`, using Consul's names where the meaning is the same. */
-export async function membershipStats({
-  membership,
-  catalog,
-  formation,
-  self,
-  expect,
-  store,
-  encrypted,
-}: MembershipStatsDeps): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
+export async function membershipStats(
+  membership: Membership,
+  options: MembershipOptions,
+): ReturnType<Membership['stats']> {
+  const { catalog, formation, expect, store, encrypted } = options
+  const self = options.self()
   const leader = membership.leader()
   const isLeader = leader !== '' && leader === raftAddress(self)
   const revision = String(catalog.revision)

@@ -8,10 +8,12 @@ import type {
   ClusterOperator,
   MemberStatus,
   OperatorReadOptions,
+  RaftConfiguration,
   RaftServer,
   ServerHealth,
   ServerInfo,
 } from '../types.js'
+import type { AutopilotHealth } from '../server-messages.js'
 
 export interface NoRaftOperatorDeps {
   readonly catalog: Catalog
@@ -38,10 +40,7 @@ export class NoRaftOperator implements ClusterOperator {
   }
 
   /** Returns the servers as a Raft configuration in which all are voters. `stale` skips the consistent read. */
-  async raft({ stale = false }: OperatorReadOptions = {}): Promise<{
-    readonly index: number
-    readonly servers: readonly RaftServer[]
-  }> {
+  async raft({ stale = false }: OperatorReadOptions = {}): Promise<RaftConfiguration> {
     if (!stale) await this.#deps.catalog.barrier()
     return { index: this.#deps.catalog.revision, servers: this.#servers() }
   }
@@ -79,11 +78,7 @@ export class NoRaftOperator implements ClusterOperator {
     return this.#deps.configuration.write(configuration, cas)
   }
 
-  async health({ stale = false }: OperatorReadOptions = {}): Promise<{
-    readonly healthy: boolean
-    readonly failureTolerance: number
-    readonly servers: readonly ServerHealth[]
-  }> {
+  async health({ stale = false }: OperatorReadOptions = {}): Promise<AutopilotHealth> {
     if (!stale) await this.#deps.catalog.barrier()
     const { catalog, since, leader } = this.#deps
     const isStoreFailing = (await this.#deps.isStoreFailing?.()) === true

@@ -3,29 +3,23 @@ import {
   memberLeft,
   membersFailed,
   removeNode,
-  type Catalog,
   type CatalogCommand,
   type MemberRecord,
 } from '../../catalog/index.js'
-import type { Clock } from '../../lib/async/clock.js'
-import { hours, type Duration } from '../../lib/time/duration.js'
+import { hours } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { yieldIfDue } from '../../lib/async/in-slices.js'
-import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { consulService } from './consul-service.js'
 import { memberTtl } from '../timings.js'
-import type { LeaderTask } from './types.js'
+import type { LeaderTask, MembershipOptions } from './types.js'
 
-export interface ReconcileDeps {
-  readonly catalog: Catalog
+export interface ReconcileDeps extends Pick<MembershipOptions, 'catalog' | 'reconnectTimeout' | 'clock' | 'log'> {
   /** Whether a member is alive without a liveness marker (the leased key that its heartbeats maintain). */
   readonly countsAsAlive: (id: string) => boolean
-  readonly reconnectTimeout: Duration
-  readonly clock: Clock
-  readonly log: Logger
 }
 
 /** How long a member that left stays listed. */

@@ -1,8 +1,7 @@
 import { checkPermission } from '../../policy/index.js'
-import { checkBoundIdentity, type Catalog } from '../../catalog/index.js'
+import { checkBoundIdentity } from '../../catalog/index.js'
 import { isSameAgent, nodeIdInUse } from '../../model/catalog/same-agent.js'
 import { MusterError } from '../../lib/errors.js'
-import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { serversOnly, requiresNodeWrite, openToAgents } from '../rpc-requirements.js'
 import { methods, maxServers } from '../server-messages.js'
@@ -14,23 +13,20 @@ import { notLeaderError } from './session-renewals.js'
 import type { MembershipOptions } from './types.js'
 import { memberMethods } from './membership-messages.js'
 
-export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onReport'> {
+export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onReport' | 'catalog' | 'self' | 'log'> {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
   readonly lists: Pick<MemberLists, 'respond'>
   readonly heartbeats: HeartbeatProcessor
-  readonly catalog: Catalog
   /** Whether this server runs the leader tasks, which include expiring sessions. */
   readonly isTaskLeader: () => boolean
   /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
   readonly hasLeft: () => boolean
-  readonly self: () => ServerInfo
   /** Marks a member as left. */
   readonly leave: (id: string) => Promise<void>
   /** Records a member's announced restart, during which it counts as alive without heartbeats. */
   readonly restart: (id: string, plan: RestartPlan) => Promise<void>
   /** Whether to handle the `join/hello` handshake here. With Raft, the bootstrap code handles it. */
   readonly handlesHello: boolean
-  readonly log: Logger
 }
 
 /** For RPCs about a member. The caller needs write permission on the member's node. */

@@ -4,7 +4,7 @@ import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcClient, RpcServer } from '../rpc/index.js'
-import type { Formation } from '../bootstrap/types.js'
+import type { Formation } from '../bootstrap/etcd-formation.js'
 import type { AgentInfo, AutopilotConfiguration, Machine, Member, ServerInfo } from '../types.js'
 
 /** The part of the WAN that membership exposes. */

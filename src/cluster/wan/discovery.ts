@@ -13,8 +13,7 @@ import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './tr
 import type { WanOptions } from './types.js'
 import { helloBodyLimit, methods, type WanHello } from './wan-messages.js'
 
-interface WanDiscoveryDeps {
-  readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
+interface WanDiscoveryDeps extends WanOptions {
   /** The in-memory list of WAN servers. */
   readonly known: KnownServers
   /** Persists the servers of other datacenters in this datacenter's store. */
@@ -49,7 +48,7 @@ export class WanDiscovery {
 
   /** Registers the RPC handlers. */
   constructor(deps: WanDiscoveryDeps) {
-    const { clock, log, server } = deps.options
+    const { clock, log, server } = deps
     this.#deps = deps
     this.#untrustedLog = new UntrustedServerLog(log, clock)
     methods.hello.handle(server, { ...wanAccess, bodyLimit: helloBodyLimit }, async (hello, caller) =>
@@ -72,7 +71,7 @@ export class WanDiscovery {
     const liveServers = this.#deps.known
       .inDatacenter(datacenter)
       .filter(({ status, misses }) => status === 'alive' && misses === 0)
-    const target = liveServers[Math.floor(this.#deps.options.random() * liveServers.length)]
+    const target = liveServers[Math.floor(this.#deps.random() * liveServers.length)]
     if (target === undefined) {
       this.#deps.rejoin()
       return
@@ -80,7 +79,7 @@ export class WanDiscovery {
     try {
       await this.handshake(pinnedWanAddress(target.info))
     } catch (error) {
-      this.#deps.options.log.debug('failed to exchange server lists with another datacenter', {
+      this.#deps.log.debug('failed to exchange server lists with another datacenter', {
         server: wanName(target.info),
         error: errorMessage(error),
       })
@@ -90,8 +89,8 @@ export class WanDiscovery {
   /** Exchanges lists of known servers with one address. The address is pinned, unless the operator gave it. */
   async handshake(address: string): Promise<void> {
     this.#assertNotClone()
-    const { options, aclToken } = this.#deps
-    const response = await methods.hello.call(options.client, address, this.#buildHello(), { token: aclToken() })
+    const { client, aclToken } = this.#deps
+    const response = await methods.hello.call(client, address, this.#buildHello(), { token: aclToken() })
     this.#assertNoNameClash(response.self)
     this.applyFirstHandInfo(response.self)
     this.#applySecondHandInfo(response.servers)
@@ -102,7 +101,7 @@ export class WanDiscovery {
       .all()
       .filter(({ status }) => status !== 'left')
       .map(infoOf)
-    return { self: this.#deps.options.self(), servers: others }
+    return { self: this.#deps.self(), servers: others }
   }
 
   /** Responds with the known servers. An untrusted caller gets only those that its token may read. */
@@ -139,9 +138,9 @@ export class WanDiscovery {
         else this.#scheduleVerification(sender)
       })
       .catch((error: unknown) => {
-        this.#deps.options.log.error('failed to handle a WAN ping', { error: errorMessage(error) })
+        this.#deps.log.error('failed to handle a WAN ping', { error: errorMessage(error) })
       })
-    return { self: this.#deps.options.self(), coordinate: this.#deps.coordinate() }
+    return { self: this.#deps.self(), coordinate: this.#deps.coordinate() }
   }
 
   async #handleLeave(sender: ServerInfo, caller: Caller | undefined): Promise<void> {
@@ -154,10 +153,10 @@ export class WanDiscovery {
   }
 
   markLeft(server: KnownServer): void {
-    const { storeSync, known, options } = this.#deps
-    known.setStatus(server, 'left', options.clock.monotonic())
+    const { storeSync, known, clock, log } = this.#deps
+    known.setStatus(server, 'left', clock.monotonic())
     storeSync.drop(server.info)
-    options.log.info('WAN server left', { server: wanName(server.info) })
+    log.info('WAN server left', { server: wanName(server.info) })
   }
 
   /**
@@ -175,7 +174,7 @@ export class WanDiscovery {
 
   #assertNotClone(): void {
     if (!this.#deps.isClone()) return
-    throw new MusterError(cloneCodes.sameName, `server '${this.#deps.options.self().name}' is a clone`, {
+    throw new MusterError(cloneCodes.sameName, `server '${this.#deps.self().name}' is a clone`, {
       status: 409,
       hint: cloneRemedy,
     })
@@ -201,12 +200,12 @@ export class WanDiscovery {
   }
 
   #isLocal(id: string): boolean {
-    return id === this.#deps.options.self().id || this.#deps.options.lanServers().some(one => one.id === id)
+    return id === this.#deps.self().id || this.#deps.lanServers().some(one => one.id === id)
   }
 
   /** Adds or updates another server from its own description of itself, which overrides second-hand reports. */
   applyFirstHandInfo(info: ServerInfo): void {
-    const { clock, log, self } = this.#deps.options
+    const { clock, log, self } = this.#deps
     if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
     if (!this.#deps.isForeign(info) && !this.#isLocal(info.id)) return
     const result = this.#deps.known.applyUpdate(info, 'first-hand', clock.monotonic())
@@ -222,7 +221,7 @@ export class WanDiscovery {
 
   /** Applies another server's list of servers. Skips those of this datacenter, which come from the LAN member list. */
   #applySecondHandInfo(servers: readonly ServerInfo[]): void {
-    const now = this.#deps.options.clock.monotonic()
+    const now = this.#deps.clock.monotonic()
     for (const info of servers) {
       if (info.ports.wan <= 0 || !this.#deps.isForeign(info)) continue
       const result = this.#deps.known.applyUpdate(info, 'second-hand', now)

@@ -1,32 +1,26 @@
-import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Timer } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
-import type { Logger } from '../../lib/telemetry/index.js'
 import type { CoordinateEstimator } from '../coordinates/estimator.js'
-import type { RpcClient } from '../rpc/index.js'
 import { fixedTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { pinnedWanAddress, wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import { methods } from './wan-messages.js'
+import type { WanOptions } from './types.js'
 
-export interface PingsDeps {
-  readonly self: () => ServerInfo
+export interface PingsDeps extends Pick<WanOptions, 'self' | 'client' | 'clock' | 'random' | 'log'> {
   /** A clone sends no pings, because they would replace its original's address. */
   readonly isClone: () => boolean
   readonly known: KnownServers
   /** Updates this server's network coordinate from round-trip times. */
   readonly estimator: CoordinateEstimator
-  readonly client: RpcClient
   /** The ACL token sent with each ping. */
   readonly aclToken: () => string
   /** Called with the pinged server's description of itself. */
   readonly onFirstHandInfo: (info: ServerInfo) => void
   /** Called when a server responds that it is leaving. */
   readonly onLeft: (server: KnownServer) => void
-  readonly clock: Clock
-  readonly random: () => number
-  readonly log: Logger
 }
 
 /** How often due pings are sent, in milliseconds. */

@@ -1,27 +1,15 @@
 import { AclFilter } from '../../policy/index.js'
-import {
-  limited,
-  selectForQuery,
-  type CatalogReads,
-  type Instance,
-  type RemoteDatacenters,
-} from '../../catalog/index.js'
-import type { Clock } from '../../lib/async/clock.js'
-import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
+import { limited, selectForQuery, type Instance, type RemoteDatacenters } from '../../catalog/index.js'
+import { isUnreachable } from '../rpc/index.js'
 import type { FailoverFailures } from './failover-failures.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
+import type { WanOptions } from './types.js'
 
-interface WanQueriesDeps {
-  readonly server: RpcServer
-  readonly client: RpcClient
+interface WanQueriesDeps extends Pick<WanOptions, 'server' | 'client' | 'catalog' | 'clock' | 'random'> {
   readonly routes: Routes
-  /** `barrier` resolves once reads reflect every write that was acknowledged before the call. */
-  readonly catalog: CatalogReads & { barrier(): Promise<void> }
   /** Names of the other datacenters, nearest first. */
   readonly datacenters: () => readonly string[]
-  readonly clock: Clock
-  readonly random: () => number
   readonly failures: FailoverFailures
 }
 
@@ -35,16 +23,8 @@ const queryResources = ['node', 'service'] as const
  * local catalog, and returns the client side: `nearest` lists the other datacenters in failover order, and `remote`
  * runs a query in one of them, or resolves to undefined if none of its servers succeeds.
  */
-export function wanQueries({
-  server,
-  client,
-  routes,
-  catalog,
-  datacenters,
-  clock,
-  random,
-  failures,
-}: WanQueriesDeps): RemoteDatacenters {
+export function wanQueries(deps: WanQueriesDeps): RemoteDatacenters {
+  const { server, client, routes, catalog, datacenters, clock, random, failures } = deps
   methods.query.handle(
     server,
     {

@@ -1,13 +1,12 @@
 import { errorMessage } from '../../lib/errors.js'
 import { shuffled } from '../../lib/data/shuffled.js'
-import type { Clock } from '../../lib/async/clock.js'
 import { hedged } from '../../lib/async/hedged.js'
-import type { Logger } from '../../lib/telemetry/index.js'
-import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
+import { isUnreachable, type InternalRequest, type RequestRoute } from '../rpc/index.js'
 import { ServerSelector } from '../server-selector.js'
 import type { ServerInfo } from '../types.js'
 import { pinnedWanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
+import type { WanOptions } from './types.js'
 
 /**
  * How long requests to a datacenter prefer the same servers, in ms. Long enough for a client to read its own writes,
@@ -19,13 +18,9 @@ const maxTries = 4
 /** How long a non-blocking read waits for one server before it is also sent to the next, in ms. */
 const hedgeMs = 300
 
-interface RoutesDeps {
+interface RoutesDeps extends Pick<WanOptions, 'client' | 'clock' | 'random' | 'log'> {
   readonly known: KnownServers
-  readonly client: RpcClient
   readonly pings: Pick<Pings, 'pingNow' | 'pingSoon'>
-  readonly clock: Clock
-  readonly random: () => number
-  readonly log: Logger
 }
 
 /**

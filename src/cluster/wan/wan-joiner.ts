@@ -1,19 +1,12 @@
-import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { joinAddresses, describeTargets } from '../join.js'
 import type { WanOptions } from './types.js'
 
-interface WanJoinerDeps {
-  /** `autoJoin` holds the entries of `retry_join_wan` whose addresses must be looked up, as in cloud auto-join. */
-  readonly options: Pick<
-    WanOptions,
-    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'autoJoin' | 'retryInterval' | 'retryMax' | 'onJoinExhausted'
-  >
+interface WanJoinerDeps extends WanOptions {
   /** Performs a handshake with one address. Rejects if no joinable server responds there. */
   readonly handshake: (address: string) => Promise<void>
-  readonly clock: Clock
-  readonly log: Logger
 }
 
 /** Joins other datacenters through the addresses of some of their servers. */
@@ -31,10 +24,7 @@ export class WanJoiner {
   /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
   start(): void {
     this.#closed = false
-    const {
-      options: { startJoin, retryJoin, autoJoin },
-      log,
-    } = this.#deps
+    const { startJoin, retryJoin, autoJoin, log } = this.#deps
     if (startJoin.length > 0) {
       void this.join(startJoin).then(
         joined => {
@@ -50,17 +40,17 @@ export class WanJoiner {
 
   /** Tries `retry_join_wan` once more, since its addresses may now lead to other servers. */
   rejoin(): void {
-    const { log, options } = this.#deps
+    const { retryJoin, log } = this.#deps
     this.repeatAutoJoin()
-    if (options.retryJoin.length === 0) return
-    this.join(options.retryJoin).catch((error: unknown) => {
+    if (retryJoin.length === 0) return
+    this.join(retryJoin).catch((error: unknown) => {
       log.debug('failed to rejoin other datacenters', { error: errorMessage(error) })
     })
   }
 
   /** Repeats the auto-join address lookups of `retry_join_wan`, if there are any and they are due. */
   repeatAutoJoin(): void {
-    this.#deps.options.autoJoin?.rejoin(addresses => this.join(addresses))
+    this.#deps.autoJoin?.rejoin(addresses => this.join(addresses))
   }
 
   close(): void {
@@ -70,20 +60,13 @@ export class WanJoiner {
 
   /** See {@link Wan.join}. */
   join(addresses: readonly string[]): Promise<number> {
-    const {
-      handshake,
-      options: { self, resolve },
-    } = this.#deps
+    const { self, resolve, handshake } = this.#deps
     // As on the LAN, the default port is this server's own.
-    return joinAddresses(addresses, { port: self().ports.wan, handshake, ...(resolve !== undefined && { resolve }) })
+    return joinAddresses(addresses, { port: self().ports.wan, handshake, resolve })
   }
 
   async #retry(attempt: number): Promise<void> {
-    const {
-      clock,
-      log,
-      options: { retryInterval, retryJoin, autoJoin, retryMax },
-    } = this.#deps
+    const { retryInterval, retryJoin, autoJoin, retryMax, clock, log } = this.#deps
     try {
       const joined = await (autoJoin?.join(retryJoin, addresses => this.join(addresses)) ?? this.join(retryJoin))
       log.info('joined other datacenters', { joined, attempt })
@@ -105,10 +88,7 @@ export class WanJoiner {
   }
 
   #giveUp(cause: unknown, attempts: number): void {
-    const {
-      log,
-      options: { onJoinExhausted, retryJoin, autoJoin },
-    } = this.#deps
+    const { onJoinExhausted, retryJoin, autoJoin, log } = this.#deps
     log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
     onJoinExhausted?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {

@@ -1,6 +1,7 @@
 import type { Timer } from '../../lib/async/clock.js'
 import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { RemoteDatacenters } from '../../catalog/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
 import { CoordinateEstimator, median } from '../coordinates/estimator.js'
@@ -18,7 +19,7 @@ import { wanQueries } from './remote-queries.js'
 import { Routes, infoOf } from './routes.js'
 import type { RequestRoute } from '../rpc/index.js'
 import type { ServerSelector } from '../server-selector.js'
-import type { Wan, WanOptions } from './types.js'
+import type { WanOptions } from './types.js'
 
 /**
  * In milliseconds. `exchange`: interval for exchanging server lists with each datacenter. `maintain`: maintenance
@@ -27,12 +28,11 @@ import type { Wan, WanOptions } from './types.js'
 const timingMs = { exchange: 30_000, maintain: 1000, leave: 2000 }
 
 /**
- * Creates a server's part in WAN federation: it tracks the servers of all datacenters and routes requests to them. It
- * handles RPCs immediately but sends none before {@link Wan.start}. A WAN port of 0 means that the WAN is disabled.
+ * A server's part in the federation of datacenters through `join -wan`: it tracks the servers of all datacenters and
+ * routes requests to them. Everything except `join` is served from memory, even without a leader. It handles RPCs
+ * immediately but sends none before {@link Wan.start}. A WAN port of 0 means that the WAN is disabled.
  */
-export const createWan = (options: WanOptions): Wan => new WanNode(options)
-
-class WanNode implements Wan {
+export class Wan {
   readonly #options: WanOptions
   readonly #known = new KnownServers()
   readonly #estimator: CoordinateEstimator
@@ -42,7 +42,8 @@ class WanNode implements Wan {
   readonly #discovery: WanDiscovery
   readonly #joiner: WanJoiner
   readonly #routes: Routes
-  readonly remote: Wan['remote']
+  /** Failover for prepared queries with no local results. */
+  readonly remote: RemoteDatacenters
   readonly failovers: FailoverFailures
   #timer: Timer | undefined
   #exchangedAt = -Infinity
@@ -50,75 +51,49 @@ class WanNode implements Wan {
   #isClosed = false
 
   constructor(options: WanOptions) {
-    const { catalog, client, clock, serverStore, log, random, reconnectTimeout, server } = options
-    const known = this.#known
     this.#options = options
-    this.#estimator = new CoordinateEstimator(random)
-    this.#pings = this.#createPings()
-    this.#storeSync = new ServerStoreSync({
-      store: serverStore,
-      known,
-      clock,
-      random,
-      log,
-      isForeign: info => this.#isForeign(info),
-      respondsToPing: one => this.#respondsToPing(one),
-      renewEvery: reconnectTimeout / 4,
-    })
-    this.#discovery = new WanDiscovery({
-      options,
-      known,
-      storeSync: this.#storeSync,
-      pings: this.#pings,
-      rejoin: () => {
-        this.#joiner.rejoin()
-      },
-      aclToken: () => this.#aclToken,
-      coordinate: () => this.localCoordinate,
-      isForeign: info => this.#isForeign(info),
-      isClone: () => this.#isClone,
-      isLeaving: () => this.#leaving,
-    })
-    this.#joiner = new WanJoiner({ options, clock, log, handshake: address => this.#discovery.handshake(address) })
-    this.#routes = new Routes({
-      known,
-      client,
-      clock,
-      random,
-      log,
-      pings: this.#pings,
-    })
-    this.failovers = new FailoverFailures(clock, log)
-    this.remote = wanQueries({
-      server,
-      client,
-      routes: this.#routes,
-      catalog,
-      clock,
-      random,
-      failures: this.failovers,
-      datacenters: () => this.datacenters().slice(1),
-    })
-  }
-
-  #createPings(): Pings {
-    const { client, clock, log, random, self } = this.#options
-    return new Pings({
-      self,
-      isClone: () => this.#isClone,
+    this.#estimator = new CoordinateEstimator(options.random)
+    const deps = {
+      ...options,
       known: this.#known,
-      estimator: this.#estimator,
-      client,
       aclToken: () => this.#aclToken,
-      clock,
-      random,
-      log,
+      isClone: () => this.#isClone,
+      isForeign: (info: ServerInfo) => this.#isForeign(info),
+    }
+    this.#pings = new Pings({
+      ...deps,
+      estimator: this.#estimator,
       onFirstHandInfo: info => {
         this.#discovery.applyFirstHandInfo(info)
       },
       onLeft: one => {
         this.#discovery.markLeft(one)
       },
+    })
+    this.#storeSync = new ServerStoreSync({
+      ...deps,
+      store: options.serverStore,
+      respondsToPing: one => this.#respondsToPing(one),
+      renewEvery: options.reconnectTimeout / 4,
+    })
+    this.#discovery = new WanDiscovery({
+      ...deps,
+      storeSync: this.#storeSync,
+      pings: this.#pings,
+      rejoin: () => {
+        this.#joiner.rejoin()
+      },
+      coordinate: () => this.localCoordinate,
+      isLeaving: () => this.#leaving,
+    })
+    this.#joiner = new WanJoiner({ ...deps, handshake: address => this.#discovery.handshake(address) })
+    this.#routes = new Routes({ ...deps, pings: this.#pings })
+    this.failovers = new FailoverFailures(options.clock, options.log)
+    this.remote = wanQueries({
+      ...deps,
+      routes: this.#routes,
+      failures: this.failovers,
+      datacenters: () => this.datacenters().slice(1),
     })
   }
 
@@ -134,6 +109,7 @@ class WanNode implements Wan {
     return this.#estimator.coordinate
   }
 
+  /** Starts watching the stored server list, pinging and joining. */
   start(): void {
     if (this.#options.self().ports.wan === 0 || this.#isClosed) return
     this.#storeSync.start()
@@ -143,6 +119,7 @@ class WanNode implements Wan {
     this.#scheduleMaintenance()
   }
 
+  /** Servers of all datacenters, this one included: `node.datacenter` with WAN addresses and ports. */
   members(): readonly Member[] {
     const self = this.#options.self()
     if (self.ports.wan === 0) return []
@@ -153,6 +130,7 @@ class WanNode implements Wan {
     )
   }
 
+  /** All datacenters: this one first, then by distance. */
   datacenters(): readonly string[] {
     const own = this.#options.self().datacenter
     const names = new Map<string, string>()
@@ -165,6 +143,7 @@ class WanNode implements Wan {
     return [own, ...sorted.map(({ name }) => name)]
   }
 
+  /** The network coordinates of each datacenter's servers, in the order of `datacenters`. */
   coordinates(): readonly DatacenterCoordinates[] {
     const self = this.#options.self()
     return this.datacenters().map(datacenter => ({
@@ -180,6 +159,10 @@ class WanNode implements Wan {
     }))
   }
 
+  /**
+   * Resolves to the number of addresses (`host[:port]`) that responded. If none did, rejects with CLUSTER_JOIN_FAILED,
+   * listing each failure.
+   */
   async join(addresses: readonly string[]): Promise<number> {
     if (this.#options.self().ports.wan === 0) {
       throw new MusterError(
@@ -191,16 +174,23 @@ class WanNode implements Wan {
     return this.#joiner.join(addresses)
   }
 
+  /** Returns the route to a datacenter's live servers, or undefined if it is unknown. Names are case-insensitive. */
   route(datacenter: string): RequestRoute | undefined {
     return this.#routes.route(datacenter)
   }
+  /** Returns what decides which of a datacenter's servers gets this server's requests. */
   selector(datacenter: string): ServerSelector {
     return this.#routes.selector(datacenter)
   }
+  /** Returns a datacenter's servers in order of preference, with unresponsive and then failed ones last. */
   servers(datacenter: string): readonly ServerInfo[] {
     return this.#routes.servers(datacenter).map(infoOf)
   }
 
+  /**
+   * Marks a failed `node.datacenter` as left; `prune` also removes it from the list. Resolves to whether the server
+   * exists.
+   */
   forceLeave(name: string, prune: boolean): Promise<boolean> {
     const found = this.#known.all().find(({ info }) => sameName(wanName(info), name))
     if (found === undefined) return Promise.resolve(false)
@@ -212,6 +202,7 @@ class WanNode implements Wan {
     return Promise.resolve(true)
   }
 
+  /** Notifies all servers that this one is leaving. */
   async leave(): Promise<void> {
     this.#leaving = true
     this.#joiner.close()
@@ -241,6 +232,7 @@ class WanNode implements Wan {
     this.#storeSync.close()
   }
 
+  /** Undoes `leave`. The other servers learn of it from the next ping. */
   resume(): void {
     if (!this.#leaving) return
     this.#leaving = false

@@ -1,10 +1,5 @@
 import type { EtcdStart } from '../../../src/store/etcd/supervisor/types.js'
-import {
-  openFormation,
-  type FormationOptions,
-  type OpenedFormation,
-  type ServerInfo,
-} from '../../../src/cluster/index.js'
+import { Formation, type FormationOptions, type ServerInfo } from '../../../src/cluster/index.js'
 import type { FormationFiles } from '../../../src/cluster/bootstrap/files.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryEtcd, MemoryRaft, type MemoryDisk } from '../../support/memory-etcd.js'
@@ -59,7 +54,7 @@ export class MemoryServer {
   readonly log = new RecordingLog()
   readonly files = new MemoryFiles()
   readonly disk: MemoryDisk = { data: undefined, damaged: false }
-  formation!: OpenedFormation
+  formation!: Formation
   etcd!: MemoryEtcd
   exhausted: string | undefined
   /** How often it has requested a restart of its agent. */
@@ -102,7 +97,7 @@ export class MemoryServer {
     const endpoint = (this.#endpoint = network.open(`${this.host}:8301`))
     this.etcd = new MemoryEtcd(raft, this.disk, this.id, this.host)
     let tokens = 0
-    this.formation = openFormation({
+    this.formation = new Formation({
       self: this.info,
       dataDir: '/data',
       files: this.files,

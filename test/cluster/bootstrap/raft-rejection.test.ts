@@ -107,7 +107,7 @@ void t.test('the decision waits for committed removals, except while the cluster
   const machine = await enrollServer(catalog, newMachine('s1'))
   const options = { catalog, enrollmentBarrier: () => remove(catalog, 's1') }
   const request = (data: object) =>
-    currentRejection(options, { expect: 3, record: { data } } as never, candidate(machine))
+    currentRejection({ ...options, expect: 3, record: { data } } as never, candidate(machine))
   t.equal(await request({ minVoters: 2 }), undefined)
   t.match(await request({}), { code: 'ACL_DENIED' })
 })

@@ -6,7 +6,7 @@ import type { Test } from 'tap'
 import { findEtcds } from '../../../src/store/etcd/supervisor/etcd-processes.js'
 import { createRpcClient, createRpcServer, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { openEtcdProcess, type EtcdProcess } from '../../../src/store/etcd/supervisor/index.js'
-import { openFormation, type OpenedFormation, type ServerInfo } from '../../../src/cluster/index.js'
+import { Formation, type ServerInfo } from '../../../src/cluster/index.js'
 import type { FormationOptions } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
@@ -33,7 +33,7 @@ export type TestServerOptions = Partial<Omit<FormationOptions, 'self' | 'process
 export class TestServer {
   readonly log = new RecordingLog()
   readonly id: string
-  formation!: OpenedFormation
+  formation!: Formation
   process!: EtcdProcess
   store: Store | undefined
   exhausted: string | undefined
@@ -93,7 +93,7 @@ export class TestServer {
       clock: systemClock,
       metrics: new RecordingMetrics(),
     })
-    this.formation = openFormation({
+    this.formation = new Formation({
       self: this.info,
       dataDir: this.directory,
       expect: 0,

@@ -1,13 +1,7 @@
 import t, { type Test } from 'tap'
 import { Authorizer, unrestrictedCaller, readRules } from '../../../src/policy/index.js'
 import { Catalog, register, type CoordinateUpdate } from '../../../src/catalog/index.js'
-import {
-  createCoordinateBatch,
-  createCoordinates,
-  coordinateUpdateMethod,
-  type Coordinates,
-  type Member,
-} from '../../../src/cluster/index.js'
+import { Coordinates, coordinateUpdateMethod, createCoordinateBatch, type Member } from '../../../src/cluster/index.js'
 import {
   createRpcClient,
   type RpcRequirements,
@@ -54,7 +48,7 @@ async function agents(t: Test, names: readonly string[], off: readonly string[] 
     })
     const client = createRpcClient({ clock: slowClock })
     const sent: CoordinateUpdate[] = []
-    const coordinates = createCoordinates({
+    const coordinates = new Coordinates({
       enabled: !off.includes(name),
       id: `id-${name}`,
       node: name,
@@ -104,7 +98,7 @@ void t.test('an agent that cannot reach its peers slows down to the usual interv
   const log = new RecordingLog()
   const peer: Member = { name: 'b', id: 'id-b', address: '127.0.0.1', port: 1, status: 'alive', tags: {} }
   let pings = 0
-  const coordinates = createCoordinates({
+  const coordinates = new Coordinates({
     enabled: true,
     id: 'id-a',
     node: 'a',

@@ -2,14 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
-import {
-  RpcAccess,
-  catalogServerStore,
-  createWan,
-  type ServerInfo,
-  type Wan,
-  type WanOptions,
-} from '../../../src/cluster/index.js'
+import { catalogServerStore, RpcAccess, Wan, type ServerInfo, type WanOptions } from '../../../src/cluster/index.js'
 import { ClusterGuard, createRpcClient, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { hours, seconds } from '../../../src/lib/time/duration.js'
@@ -96,7 +89,7 @@ export class TestDatacenter {
       response.writeHead(200, { 'X-Consul-Index': '7' })
       response.end(`${name} ${request.method ?? ''} ${request.url ?? ''}`)
     })
-    const wan = createWan({
+    const wan = new Wan({
       self: info,
       lanServers: () => this.servers.map(one => one.info()),
       server: rpc,

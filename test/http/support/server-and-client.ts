@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { openViews, upstreamRoute, ViewHub, type Views, type ViewsOptions } from '../../../src/cluster/index.js'
+import { upstreamRoute, ViewHub, Views, type ViewsOptions } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import type { FairLimiter } from '../../../src/lib/async/fair-limiter.js'
 import type { Settings } from '../../../src/config/index.js'
@@ -69,7 +69,7 @@ export async function client(
   const rpc = createRpcClient({ clock: systemClock })
   const servers = testSelector(rpc, () => addresses)
   servers.start()
-  const views = openViews({
+  const views = new Views({
     rpc,
     servers,
     clock,

@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { fixedTimings } from '../../timings.js'
-import type { ServerRaftStatus } from '../../server-messages.js'
+import type { AutopilotHealth, ServerRaftStatus } from '../../server-messages.js'
 import type { AutopilotConfiguration, MemberStatus, RaftServer, ServerHealth, ServerInfo } from '../../types.js'
 import { failureTolerance, isHealthy, removableServers } from './health-rules.js'
 import { effectiveConfiguration } from './stored-configuration.js'
@@ -93,11 +93,7 @@ export class Autopilot {
    * Returns the latest health results. A follower does not check periodically, so it checks on demand unless its
    * results are recent. Results from before a change of the Raft configuration or the leader are never returned.
    */
-  async health(): Promise<{
-    readonly healthy: boolean
-    readonly failureTolerance: number
-    readonly servers: readonly ServerHealth[]
-  }> {
+  async health(): Promise<AutopilotHealth> {
     const age = this.#options.clock.monotonic() - this.#lastCheckAt
     // The results are too old to show the servers' health or how long they have been silent.
     if (this.#leadingSince === undefined && age > intervals.failedAfter) this.#healthById.clear()

@@ -1,4 +1,5 @@
 import type { CatalogSummary } from '../../server-messages.js'
+import { quorum } from '../autopilot/health-rules.js'
 
 /**
  * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
@@ -83,7 +84,7 @@ const takesPrecedence = (
  * Returns the votes that a candidate needs, including its own: the greater of `expect` and a majority of the known
  * servers.
  */
-export const votesNeeded = (expect: number, known: number): number => Math.max(expect, Math.floor(known / 2) + 1)
+export const votesNeeded = (expect: number, known: number): number => Math.max(expect, quorum(known))
 
 /** Returns the next state and actions. Called periodically. */
 export function planBootstrap(

@@ -7,6 +7,7 @@ import type { AgentInfo, ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { ReachableServer } from './bootstrap-votes.js'
 import { methods, maxServers, type CatalogSummary, type Hello, type HelloResponse } from '../../server-messages.js'
+import { wrongDatacenter } from '../../agent-info.js'
 
 /**
  * What a server reports about itself in a handshake (the `join/hello` RPC): its cluster ID if it has one, its
@@ -282,15 +283,10 @@ export class KnownLanServers {
   /** @throws MusterError if the other agent's datacenter, node ID or cluster conflicts with this one's */
   #assertCompatible(other: AgentInfo, cluster: string | undefined): void {
     const { self, handshakeInfo } = this.#options
-    if (other.datacenter !== self.datacenter) {
-      throw new MusterError(
-        'CLUSTER_WRONG_DATACENTER',
-        `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`,
-        {
-          hint: `this agent is in datacenter '${self.datacenter}'; use -wan to join servers in other datacenters`,
-        },
-      )
-    }
+    if (other.datacenter !== self.datacenter)
+      throw wrongDatacenter(other, {
+        hint: `this agent is in datacenter '${self.datacenter}'; use -wan to join servers in other datacenters`,
+      })
     if (other.id === self.id && (other.name !== self.name || lanAddress(other) !== lanAddress(self))) {
       throw new MusterError(
         'CLUSTER_ID_CONFLICT',

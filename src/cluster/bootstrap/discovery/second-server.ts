@@ -10,7 +10,7 @@ import type { ServerInfo } from '../../types.js'
 import { openFormationRecord } from '../formation-record.js'
 import { checkJoinPermission, joinRequirements } from '../join/join-permission.js'
 import { raftRejection } from '../join/raft-rejection.js'
-import { checkDatacenter } from '../member-rpcs.js'
+import { wrongDatacenter } from '../../agent-info.js'
 
 /**
  * Handles join requests on a single server, which runs no etcd member and must move to etcd first. If `admit` resolves,
@@ -23,7 +23,7 @@ export function registerSecondServerHandler(
   catalog: CatalogReads,
 ): void {
   methods.joinRaft.handle(rpc, joinRequirements, async ({ server, agentToken }, caller) => {
-    checkDatacenter(server, self())
+    if (server.datacenter !== self().datacenter) throw wrongDatacenter(server)
     const rejection = raftRejection(catalog, { id: server.id, info: server, agentToken })
     if (errorCode(rejection) !== 'ACL_DENIED') checkJoinPermission(await caller.authorize(), server, catalog)
     if (rejection !== undefined) throw rejection

@@ -7,7 +7,7 @@ import { lanAddress } from '../../addresses.js'
 import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
-import { joinAddresses, describeTargets, retryJoin } from '../../join.js'
+import { describeTargets, joinAddresses, retryJoin, type JoinAddressOptions } from '../../join.js'
 import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
 import { RecentFailures } from '../../recent-failures.js'
 import { methods } from '../../server-messages.js'
@@ -87,25 +87,26 @@ export class ServerGroup {
   }
 
   /** Handshakes with the agents at these addresses, and resolves with the number that responded. */
-  join(addresses: readonly string[], onResult?: (address: string, error: unknown) => void): Promise<number> {
+  join(addresses: readonly string[], onResult?: JoinAddressOptions['onResult']): Promise<number> {
     const { self, resolve } = this.#options
     return joinAddresses(addresses, {
       port: self.ports.lan,
       handshake: address => this.knownServers.joinThrough(address, this.signal),
-      ...(onResult !== undefined && { onResult }),
-      ...(resolve !== undefined && { resolve }),
+      onResult,
+      resolve,
     })
   }
 
   /** Why addresses of `retry_join` did not respond, apart from those of servers that have responded since. */
   failures(): readonly JoinFailure[] {
-    const responding = this.knownServers.responding().map(({ info }) => ` ${lanAddress(info)}:`)
-    return this.#failures.list().filter(({ reason }) => !responding.some(address => reason.includes(address)))
+    const responding = this.knownServers.responding().map(({ info }) => lanAddress(info))
+    return this.#failures.list().filter(({ target = '' }) => !responding.includes(target))
   }
 
   readonly #joinConfigured = (addresses: readonly string[]): Promise<number> =>
-    this.join(addresses, (address, error) => {
-      this.#failures.set(address, error === undefined ? undefined : joinFailureOf(error, `failed to join ${address}`))
+    this.join(addresses, (address, error, target) => {
+      const failure = error === undefined ? undefined : { ...joinFailureOf(error, `failed to join ${address}`), target }
+      this.#failures.set(address, failure)
     })
 
   /** Runs the configured joins: `startJoin` once and `retryJoin` in the background. Rejects if `startJoin` fails. */

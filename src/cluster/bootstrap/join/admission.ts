@@ -1,23 +1,14 @@
 // The cluster's side of a server's request to join Raft. An etcd member's `name` is its server's node ID, or '' until
 // its etcd has started for the first time.
 
-import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
+import type { EtcdMember } from '../../../store/index.js'
 import { errorMessage } from '../../../lib/errors.js'
-import type { Logger } from '../../../lib/telemetry/index.js'
-import type { RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
-import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, type RaftJoinResponse } from '../../server-messages.js'
-import type { RecordRaftChange } from '../types.js'
+import type { MemberContext } from '../member-context.js'
 
-export interface AdmissionOptions {
-  readonly admin: EtcdAdmin
-  readonly knownServers: KnownLanServers
-  readonly rpc: Pick<RpcClient, 'call'>
-  readonly log: Logger
-  readonly recordRaftChange: RecordRaftChange
-}
+export type AdmissionOptions = Pick<MemberContext, 'admin' | 'knownServers' | 'rpc' | 'log' | 'recordRaftChange'>
 
 /** A server that requests to join, with its etcd peer URL. `attemptId` is random and identifies this request. */
 export interface JoiningServer {

@@ -38,7 +38,7 @@ export async function joinRaft(
         agentToken: context.agentToken?.(),
         etcd: await etcdProcess.programVersion(),
       },
-      { timeout: 15_000, signal, token: aclToken() },
+      { timeout: 15_000, signal, token: aclToken?.() ?? '' },
     )
     if ('wait' in response) {
       log.debug('waiting to be admitted to Raft', { reason: response.wait })

@@ -1,9 +1,7 @@
-import type { Clock } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
-import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
-import type { Logger } from '../../../lib/telemetry/index.js'
+import type { EtcdMember } from '../../../store/index.js'
 import { isUnreachable } from '../../rpc/index.js'
-import type { RecordRaftChange } from '../types.js'
+import type { MemberContext } from '../member-context.js'
 
 /**
  * `unstarted`, `silent`: timeouts for removing a learner whose etcd never started, and one that went silent before its
@@ -11,11 +9,7 @@ import type { RecordRaftChange } from '../types.js'
  */
 const timingMs = { unstarted: 30_000, silent: 60_000, start: 5000 }
 
-export interface LearnersOptions {
-  readonly admin: EtcdAdmin
-  readonly clock: Clock
-  readonly log: Logger
-  readonly recordRaftChange: RecordRaftChange
+export interface LearnersOptions extends Pick<MemberContext, 'admin' | 'clock' | 'log' | 'recordRaftChange'> {
   /** Returns the milliseconds since the last contact with a server, by node ID. */
   readonly msSinceContact: (id: string) => number | undefined
   /** Fetches a server's Raft status by node ID. It names no leader until that server's etcd serves clients. */

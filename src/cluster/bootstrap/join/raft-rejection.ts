@@ -5,7 +5,6 @@ import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { ServerInfo } from '../../types.js'
 import type { MemberContext } from '../member-context.js'
-import type { FormationOptions } from '../options.js'
 import { awaitedVoters } from '../raft/first-majority.js'
 
 export interface RaftCandidate {
@@ -31,14 +30,13 @@ export function raftRejection(state: CatalogReads, candidate: RaftCandidate): Er
 
 /** Like {@link raftRejection}, but first waits for the removals, which a server that has just started does not know. */
 export async function currentRejection(
-  { catalog, enrollmentBarrier }: Pick<FormationOptions, 'catalog' | 'enrollmentBarrier'>,
-  context: Pick<MemberContext, 'record' | 'expect'>,
+  context: Pick<MemberContext, 'catalog' | 'enrollmentBarrier' | 'record' | 'expect'>,
   candidate: RaftCandidate,
 ): Promise<Error | undefined> {
   // A cluster that is still bootstrapping has no catalog to wait for.
   if (awaitedVoters(context) !== undefined) return undefined
-  await enrollmentBarrier?.()
-  return catalog && raftRejection(catalog, candidate)
+  await context.enrollmentBarrier?.()
+  return context.catalog && raftRejection(context.catalog, candidate)
 }
 
 function removalReason(

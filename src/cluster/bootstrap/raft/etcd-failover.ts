@@ -8,7 +8,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { lanAddress } from '../../addresses.js'
 import { methods } from '../../server-messages.js'
 import { fixedTimings } from '../../timings.js'
-import type { Formation } from '../types.js'
+import type { Formation } from '../etcd-formation.js'
 
 /** `check` starts a new probe once the last result is this many ms old. At twice this age, it waits for that probe. */
 const refreshMs = 20

@@ -1,41 +1,31 @@
 import { MusterError } from '../../../lib/errors.js'
-import type { Clock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
-import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
-import {
-  effectiveConfiguration,
-  quorum,
-  type Autopilot,
-  type ConfigurationStore,
-  type StoredConfiguration,
-} from '../autopilot/index.js'
-import { isUnreachable, type RpcClient, type RpcMethod } from '../../rpc/index.js'
-import type { AutopilotConfiguration, ClusterOperator, OperatorReadOptions, RaftServer } from '../../types.js'
+import type { EtcdMember } from '../../../store/index.js'
+import { effectiveConfiguration, quorum, type Autopilot, type StoredConfiguration } from '../autopilot/index.js'
+import { isUnreachable, type RpcMethod } from '../../rpc/index.js'
+import type { AutopilotConfiguration, ClusterOperator, OperatorReadOptions, RaftConfiguration } from '../../types.js'
 import { lanAddress, peerAddress } from '../../addresses.js'
-import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, type AutopilotHealth } from '../../server-messages.js'
-import type { LocalEtcdMember } from './local-member.js'
 import { unknownPeer } from './unknown-peer.js'
 import { isUnidentified } from './voter-names.js'
-import type { RecordRaftChange } from '../types.js'
+import type { MemberContext } from '../member-context.js'
 import type { Cause } from '../../../model/changes.js'
 
-export interface RaftOperatorOptions {
+export interface RaftOperatorOptions extends Pick<
+  MemberContext,
+  | 'admin'
+  | 'member'
+  | 'knownServers'
+  | 'isDamaged'
+  | 'rpc'
+  | 'clock'
+  | 'autopilotStore'
+  | 'holdTimeout'
+  | 'recordRaftChange'
+> {
   /** This server's node ID. */
   readonly self: string
-  readonly admin: EtcdAdmin
-  /** The cached Raft state of the local etcd. A member's `name` in it is its server's node ID. */
-  readonly member: LocalEtcdMember
-  readonly knownServers: KnownLanServers
-  /** Whether a server's copy of the data is known to be damaged. */
-  readonly isDamaged: (id: string) => boolean
-  readonly rpc: Pick<RpcClient, 'call'>
-  readonly clock: Clock
   readonly autopilot: Autopilot
-  readonly autopilotStore: ConfigurationStore
-  /** How long a request waits for a leader, in milliseconds. */
-  readonly holdTimeout: number
-  readonly recordRaftChange: RecordRaftChange
 }
 
 /** Implements the Raft and autopilot operator API on etcd. Leader-only operations are forwarded to the leader. */
@@ -47,10 +37,7 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /** Returns the Raft configuration. With `stale`, returns the cached one, even without a leader. */
-  async raft({ stale = false }: OperatorReadOptions = {}): Promise<{
-    readonly index: number
-    readonly servers: readonly RaftServer[]
-  }> {
+  async raft({ stale = false }: OperatorReadOptions = {}): Promise<RaftConfiguration> {
     if (!stale) await this.#catchUp()
     const { member } = this.#options
     return { index: member.status?.raftIndex ?? 0, servers: member.raftServers() }

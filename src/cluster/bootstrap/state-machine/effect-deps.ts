@@ -14,6 +14,8 @@ export interface PendingCalls {
 export interface EffectDeps extends FormationDeps {
   readonly store: MemberStore
   readonly pendingCalls: PendingCalls
+  /** The step `request-etcd-stop` stores the promise of etcd's shutdown here, and the job `stop-etcd` awaits it. */
+  readonly etcdStop: { promise: Promise<void> }
   /** Sends the state machine a progress event from an asynchronous side effect that is still running. */
   readonly dispatch: (event: FormationEvent) => void
 }

@@ -58,11 +58,11 @@ type MemberJobs = Pick<
 >
 type ShutdownJobs = Pick<Jobs, 'leave-raft' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
 
-/** Returns the function for each job. `etcdStop.promise` resolves when a requested stop of etcd is done. */
-export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promise<void> }): Jobs => ({
+/** Returns the function for each job. */
+export const jobEffects = (deps: EffectDeps): Jobs => ({
   ...startJobs(deps),
   ...memberJobs(deps),
-  ...shutdownJobs(deps, etcdStop),
+  ...shutdownJobs(deps),
 })
 
 const startJobs = ({ context, history, dispatch }: EffectDeps): StartJobs => ({
@@ -118,10 +118,7 @@ function memberJobs(deps: EffectDeps): MemberJobs {
   }
 }
 
-const shutdownJobs = (
-  { context, serverGroup, raft }: EffectDeps,
-  etcdStop: { readonly promise: Promise<void> },
-): ShutdownJobs => ({
+const shutdownJobs = ({ context, serverGroup, raft, etcdStop }: EffectDeps): ShutdownJobs => ({
   // A graceful leave, whose failure is reported to the caller.
   'leave-raft': async () => ({ type: 'left-raft', isRemoved: await leaveCluster(context, raft) }),
   // A best-effort removal of this server's etcd member, when a leave has interrupted its join.

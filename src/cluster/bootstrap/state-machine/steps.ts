@@ -12,32 +12,15 @@ import { checkFirstMajority } from '../raft/first-majority.js'
 import type { Effects } from './runner.js'
 
 type StepEffects = Effects['steps']
-type LogSteps = Pick<StepEffects, 'log' | 'log-failure' | 'reset-failure-log'>
-type PersistenceSteps = Pick<
-  StepEffects,
-  | 'update-record'
-  | 'persist-membership'
-  | 'reload-bootstrap-vote'
-  | 'delete-recovery-file'
-  | 'update-peer-addresses'
-  | 'archive-imported-store'
->
-type LifecycleSteps = Pick<
-  StepEffects,
-  'open-store' | 'reject-store-waiters' | 'abort-job-and-rpcs' | 'request-etcd-stop' | 'complete-call'
->
 
-/**
- * Returns the function for each step. `etcdStop` is shared with the asynchronous `stop-etcd` job (jobs.ts): the
- * `request-etcd-stop` step stores the promise of etcd's shutdown there, and the job awaits it.
- */
-export const stepEffects = (deps: EffectDeps, etcdStop: { promise: Promise<void> }): StepEffects => ({
+/** Returns the function for each step. */
+export const stepEffects = (deps: EffectDeps): StepEffects => ({
   ...logSteps(deps.context),
   ...persistenceSteps(deps),
-  ...lifecycleSteps(deps, etcdStop),
+  ...lifecycleSteps(deps),
 })
 
-function logSteps({ log, clock, failures: recent, singleServerCatalog }: MemberContext): LogSteps {
+function logSteps({ log, clock, failures: recent, singleServerCatalog }: MemberContext) {
   const failures = new DeduplicatingLog(log, clock)
   return {
     'log': ({ level, message, fields }) => {
@@ -56,14 +39,14 @@ function logSteps({ log, clock, failures: recent, singleServerCatalog }: MemberC
       recent.set('job', undefined)
       failures.reset()
     },
-  }
+  } satisfies Partial<StepEffects>
 }
 
 /**
  * The steps that write or apply what the server persists. `record` is `servers.json`: the server's cluster ID, its vote
  * for the server that bootstraps the cluster, and its known servers.
  */
-function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps): PersistenceSteps {
+function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps) {
   const { record, etcdProcess, log, singleServerCatalog } = context
   return {
     'update-record': ({ change }) => {
@@ -88,17 +71,14 @@ function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps):
         log.error('failed to move the single-server store aside', { error: errorMessage(error) })
       }
     },
-  }
+  } satisfies Partial<StepEffects>
 }
 
 /**
  * The steps for startup and shutdown. `store` is the key-value store on the local etcd, `member` polls that etcd, and
  * `pendingCalls` holds the promises that callers of start, leave and close are waiting on.
  */
-function lifecycleSteps(
-  { context, serverGroup, store, pendingCalls }: EffectDeps,
-  etcdStop: { promise: Promise<void> },
-): LifecycleSteps {
+function lifecycleSteps({ context, serverGroup, store, pendingCalls, etcdStop }: EffectDeps) {
   const { member, etcdProcess } = context
   return {
     'open-store': () => {
@@ -121,5 +101,5 @@ function lifecycleSteps(
       if (error === undefined) waiter?.resolve(undefined)
       else waiter?.reject(error)
     },
-  }
+  } satisfies Partial<StepEffects>
 }

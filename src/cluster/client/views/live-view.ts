@@ -65,15 +65,7 @@ export class LiveView {
     this.#isFiltered = aclFilter.hasFiltered
     if (this.#version > 0 && put.length + remove.length === 0 && !hasChanged) return topic
     if (this.#version > 0) {
-      const line = changeLine(
-        this.id,
-        { from: this.#index, to: topic.index },
-        {
-          put,
-          remove,
-          isFiltered: this.#isFiltered,
-        },
-      )
+      const line = changeLine(this.id, this.#index, topic.index, { put, remove }, this.#isFiltered)
       this.#changes.push({ version: this.#version, line })
       this.#trimChanges()
     }

@@ -12,7 +12,8 @@ import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { RemoteTokenResolver } from '../token-resolver.js'
 import { decodeViewsFile, encodeViewsFile, maxViewsFileBytes, type ViewsFile } from './views-file.js'
-import { maxRestoredAgeMs, type Views } from './views-types.js'
+import { maxRestoredAgeMs } from './views-types.js'
+import { Views } from './views.js'
 
 /*
  * DNS views are filtered by the agent's DNS token, so the file also holds that token's permissions as a server last

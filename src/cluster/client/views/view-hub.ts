@@ -141,8 +141,10 @@ export class ViewHub {
         status: 429,
       })
     const { clock, age = () => 0, members = () => 0 } = this.#options
-    const stream: ViewStream = new ViewStream(sink, clock, {
+    const stream: ViewStream = new ViewStream({
       id,
+      sink,
+      clock,
       status: () => ({ age: age(), next: timingsOf(members()).statusMs }),
       rateLimit,
       isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,

@@ -135,15 +135,15 @@ const ofInstances = (instances: readonly Instance[]): ViewEntries => ({
 export const snapshotLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
   Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
 
+type RowChanges = Readonly<Record<'put' | 'remove', readonly string[]>>
+
 /** Encodes the changes in a view between two indexes. */
 export const changeLine = (
   id: ViewId,
-  { from, to }: { readonly from: number; readonly to: number },
-  {
-    put,
-    remove,
-    isFiltered,
-  }: { readonly put: readonly string[]; readonly remove: readonly string[]; readonly isFiltered: boolean },
+  from: number,
+  to: number,
+  { put, remove }: RowChanges,
+  isFiltered: boolean,
 ): Buffer =>
   Buffer.from(
     `{${idText(id)}${filteredText(isFiltered)},"from":${from},"rows":[${put.join()}],"remove":${JSON.stringify(remove)},"index":${to}}\n`,
@@ -155,10 +155,7 @@ const idText = ({ kind, name, fingerprint }: ViewId): string =>
   `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${fingerprint === noFingerprint ? '' : `,"rights":${JSON.stringify(fingerprint)}`}`
 
 /** Returns the rows that changed between two versions of a view, and the keys that were removed. */
-export function difference(
-  before: EncodedRows,
-  after: EncodedRows,
-): { readonly put: readonly string[]; readonly remove: readonly string[] } {
+export function difference(before: EncodedRows, after: EncodedRows): RowChanges {
   const put: string[] = []
   for (const [key, text] of after) if (before.get(key) !== text) put.push(text)
   const remove = [...before.keys()].filter(key => !after.has(key))

@@ -30,44 +30,29 @@ interface ViewSubscription {
   unwatch?: (() => void) | undefined
 }
 
+interface ViewStreamDeps {
+  readonly id: string
+  readonly sink: RpcSink
+  readonly status: () => StreamStatus
+  readonly rateLimit: RateLimit | undefined
+  readonly isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
+  readonly clock: Clock
+}
+
 /** The server side of one agent's stream: its subscriptions, and the changes that wait to be sent. */
 export class ViewStream {
   readonly views = new Map<SharedView, ViewSubscription>()
   readonly #byName = new Map<string, SharedView>()
-  readonly #sink: RpcSink
-  readonly #clock: Clock
-  readonly #rateLimit: RateLimit | undefined
-  readonly #isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
+  readonly #deps: ViewStreamDeps
   readonly #pending = new Set<SharedView>()
-  readonly #id: string
-  readonly #status: () => StreamStatus
   #reportedAge = 0
   #statusTimer: Timer | undefined
   #sending: Promise<void> | undefined
   #isSending = false
   #closed = false
 
-  constructor(
-    sink: RpcSink,
-    clock: Clock,
-    {
-      id,
-      status,
-      rateLimit,
-      isStillAuthorized,
-    }: {
-      readonly id: string
-      readonly status: () => StreamStatus
-      readonly rateLimit: RateLimit | undefined
-      readonly isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
-    },
-  ) {
-    this.#id = id
-    this.#status = status
-    this.#sink = sink
-    this.#clock = clock
-    this.#rateLimit = rateLimit
-    this.#isStillAuthorized = isStillAuthorized
+  constructor(deps: ViewStreamDeps) {
+    this.#deps = deps
   }
 
   get isClosed(): boolean {
@@ -81,7 +66,7 @@ export class ViewStream {
 
   /** Subscribes to a view. `version` is the one that the agent already has; 0: none. */
   subscribe(shared: SharedView, version: number, token: string): void {
-    const rateLimiter = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
+    const rateLimiter = this.#deps.rateLimit && new TokenBucket(this.#deps.rateLimit, this.#deps.clock.monotonic())
     this.views.set(shared, { version, rateLimiter, token })
     this.#byName.set(viewKey(shared.view.id), shared)
   }
@@ -104,12 +89,9 @@ export class ViewStream {
       || subscription.version === shared.view.version
     )
       return
-    const wait = subscription.rateLimiter?.take(this.#clock.monotonic()) ?? 0
+    const wait = subscription.rateLimiter?.take(this.#deps.clock.monotonic()) ?? 0
     if (wait > 0) {
-      subscription.retryTimer = this.#clock.after(wait, () => {
-        subscription.retryTimer = undefined
-        this.sendLatest(shared)
-      })
+      this.#sendLater(shared, subscription, wait)
       return
     }
     this.#pending.add(shared)
@@ -118,9 +100,9 @@ export class ViewStream {
 
   /** Sends a status line, marked on the wire by the field `hello`. `barrier` is the number of a barrier to confirm. */
   sendStatus(barrier?: number): void {
-    const status = this.#status()
+    const status = this.#deps.status()
     this.#reportedAge = status.age
-    this.#sink.send({ hello: this.#id, ...status, age: encodeAge(status.age), barrier })
+    this.#deps.sink.send({ hello: this.#deps.id, ...status, age: encodeAge(status.age), barrier })
   }
 
   /**
@@ -130,7 +112,7 @@ export class ViewStream {
   startStatusReports(): void {
     if (this.#closed) return
     if (!this.#isSending) this.sendStatus()
-    this.#statusTimer = this.#clock.after(this.#isSending ? 100 : this.#status().next, () => {
+    this.#statusTimer = this.#deps.clock.after(this.#isSending ? 100 : this.#deps.status().next, () => {
       this.startStatusReports()
     })
   }
@@ -143,7 +125,7 @@ export class ViewStream {
 
   /** Notifies the agent that a view is denied. */
   deny(id: ViewId): void {
-    this.#sink.send(encodeDeniedView(id))
+    this.#deps.sink.send(encodeDeniedView(id))
   }
 
   close(): void {
@@ -155,14 +137,18 @@ export class ViewStream {
   /** Whether a change may be sent. If the token cannot be resolved, schedules a retry. */
   async #maySend(shared: SharedView, subscription: ViewSubscription): Promise<boolean> {
     try {
-      return await this.#isStillAuthorized(shared, subscription.token)
+      return await this.#deps.isStillAuthorized(shared, subscription.token)
     } catch {
-      subscription.retryTimer ??= this.#clock.after(retryMs, () => {
-        subscription.retryTimer = undefined
-        this.sendLatest(shared)
-      })
+      this.#sendLater(shared, subscription, retryMs)
       return false
     }
+  }
+
+  #sendLater(shared: SharedView, subscription: ViewSubscription, ms: number): void {
+    subscription.retryTimer ??= this.#deps.clock.after(ms, () => {
+      subscription.retryTimer = undefined
+      this.sendLatest(shared)
+    })
   }
 
   async #send(): Promise<void> {
@@ -173,12 +159,12 @@ export class ViewStream {
       if (this.#closed || subscription === undefined) continue
       if (shared.aclFingerprint !== '' && !(await this.#maySend(shared, subscription))) continue
       // The agent ignores older data from a stale server, so it must learn first that this one has caught up.
-      if (this.#reportedAge > 0 && this.#status().age === 0) this.sendStatus()
+      if (this.#reportedAge > 0 && this.#deps.status().age === 0) this.sendStatus()
       const lines = shared.view.linesAfter(subscription.version)
       subscription.version = shared.view.version
       let hasCapacity = true
-      for (const line of lines) hasCapacity = this.#sink.sendLine(line)
-      if (!hasCapacity) await this.#sink.drained()
+      for (const line of lines) hasCapacity = this.#deps.sink.sendLine(line)
+      if (!hasCapacity) await this.#deps.sink.drained()
     }
     this.#isSending = false
   }

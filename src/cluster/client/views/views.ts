@@ -12,7 +12,7 @@ import {
   type ViewSubscriptionRequest,
 } from './view-messages.js'
 import { ViewStore } from './view-store.js'
-import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
+import { maxRestoredAgeMs, type ExactView, type SavedView, type ViewsOptions } from './views-types.js'
 import { viewLifetimeMs, ViewSet, type View } from './view-set.js'
 import { FirstReads } from './first-reads.js'
 
@@ -28,14 +28,16 @@ const newViewWaitMs = 4000
 /** How long a query for a restored view waits for the first attempt to reach a server, in ms. */
 const restoredWaitMs = 500
 
-/** Creates the view cache. It sends no request before the first {@link Views.ready}. */
-export const openViews = (options: ViewsOptions): Views => new ViewCache(options)
-
 interface CachedExactView extends View {
   readonly catalog: ViewedCatalog
 }
 
-class ViewCache implements Views {
+/**
+ * Live views of the services and nodes that clients have recently queried. They retain their last contents while no
+ * server is reachable. It sends no request before the first {@link Views.ready}.
+ */
+export class Views {
+  /** The entries of all DNS views. Call {@link Views.ready} for a view before reading its entries. */
   readonly store = new ViewStore()
   readonly #options: ViewsOptions
   readonly #reduced: ViewSet<View>
@@ -76,11 +78,15 @@ class ViewCache implements Views {
     })
   }
 
+  /** The number of cached views, both DNS and exact. */
   get size(): number {
     return this.#reduced.size + this.#exact.size
   }
 
-  /** Subscribes to a reduced view on first use. Returns true, or a promise of whether `store` got the view in time. */
+  /**
+   * Subscribes to a DNS view on first use, and marks it as used. Returns true if it can be read from `store` now.
+   * Otherwise returns a promise that resolves to true when it can, or to false if it is not available in time.
+   */
   ready(kind: ViewKind, name: string): true | Promise<boolean> {
     const { clock, servers } = this.#options
     const id = { kind, name, fingerprint: noFingerprint }
@@ -94,11 +100,17 @@ class ViewCache implements Views {
     return view.source === 'server' || this.#servesRestored || servers.isDown || this.#wait(view, restoredWaitMs)
   }
 
+  /** The catalogs of the cached exact views. */
   catalogs(): readonly ViewedCatalog[] {
     return Array.from(this.#exact.values(), ({ catalog }) => catalog)
   }
 
-  /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
+  /**
+   * Returns a view of whole entries for an ACL fingerprint, requesting it if it is not cached. Each has its own
+   * catalog, because views reflect different points in time.
+   * Returns undefined if the read gets no view, and so must go to a server.
+   * @param token any token with that fingerprint
+   */
   exact(kind: ExactKind, name: string, fingerprint: string, token: string, isBlocking = false): ExactView | undefined {
     const { clock } = this.#options
     const id = { kind, name: name.toLowerCase(), fingerprint }
@@ -113,18 +125,21 @@ class ViewCache implements Views {
     return { catalog: view.catalog, ready: view.source === undefined ? this.#wait(view, newViewWaitMs) : true }
   }
 
-  /** Milliseconds since the views were last known to be current. */
+  /**
+   * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
+   * none, and Infinity if they have never been current.
+   */
   age(): number {
     if (this.#held !== undefined) return Math.max(1, this.#options.clock.monotonic() - this.#held.currentAt)
     return this.size === 0 ? 0 : this.#feed.age
   }
 
-  /** Resolves to whether a server confirmed that the views have all changes from before the call. */
+  /** Resolves to true once the views have all changes from before the call, or to false if no leader confirms that. */
   barrier(): Promise<boolean> {
     return this.#feed.barrier()
   }
 
-  /** Yields the reduced views that have rows, for the caller to write to disk. */
+  /** Yields the views in {@link Views.store} that are not empty, the most recently used first. */
   *save(): Iterable<SavedView> {
     for (const view of [...this.#reduced.values()].sort((a, b) => b.usedAt - a.usedAt)) {
       const rows = this.store.rowsOf(view)
@@ -132,7 +147,7 @@ class ViewCache implements Views {
     }
   }
 
-  /** Adds views from disk that were current `age` ms ago, and subscribes to them. */
+  /** Adds views that were current `age` ms ago. They are served until a server replaces them. */
   restore(views: readonly SavedView[], age: number): void {
     for (const { kind, name, rows, index: savedIndex } of views) {
       const view: View = {
@@ -147,6 +162,7 @@ class ViewCache implements Views {
     if (views.length > 0) this.#feed.age = age
   }
 
+  /** Call it after a change of cluster. Views with entries retain them for `ms`, and empty views are loaded again. */
   hold(ms: number): void {
     const { clock } = this.#options
     const views = new Set([...this.#all()].filter(({ empty }) => !empty))
@@ -163,7 +179,7 @@ class ViewCache implements Views {
     this.#feed.reopen()
   }
 
-  /** Replaces the stream from the server with a new one, which uses the current rate limit and token. */
+  /** Reopens the stream to apply a new rate limit or token. */
   reopen(): void {
     this.#feed.reopen()
   }

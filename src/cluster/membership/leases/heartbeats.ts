@@ -3,21 +3,17 @@ import {
   memberAlive,
   memberWithoutAddress,
   type AgentInfo,
-  type Catalog,
   type CatalogCommand,
   type LeaseMarker,
   type MemberArrival,
   type MemberRecord,
 } from '../../../catalog/index.js'
-import type { Clock } from '../../../lib/async/clock.js'
-import type { StallClock } from '../../../lib/async/stall-clock.js'
 import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { jittered } from '../../../lib/async/jittered.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isSameAgent, nodeIdInUse } from '../../../model/catalog/same-agent.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
-import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
 import { heartbeatJitter, memberTtl, timings } from '../../timings.js'
 import { consulService } from '../consul-service.js'
@@ -32,23 +28,17 @@ import type { Heartbeat } from '../membership-messages.js'
  * The server side of heartbeats. A member's arrival is the data that a heartbeat writes to the catalog.
  */
 
-export interface HeartbeatDeps {
-  readonly catalog: Catalog
+export interface HeartbeatDeps extends Pick<
+  MembershipOptions,
+  'catalog' | 'onOwnReboot' | 'reconnectTimeout' | 'stalls' | 'log' | 'clock' | 'random'
+> {
   /** Whether a member counts as alive without a lease, as a single server does. */
   readonly countsAsAlive: (id: string) => boolean
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
   /** Returns the stopped agent that the sender of a heartbeat replaces. Rejects if that agent may be running. */
   readonly replacedAgent: (beat: Heartbeat) => Promise<AgentInfo | undefined>
-  readonly onOwnReboot?: MembershipOptions['onOwnReboot']
-  /** How long a failed member stays listed. */
-  readonly reconnectTimeout: Duration
   readonly overload: LostConnectionsDeps['overload']
-  readonly stalls: StallClock
-  readonly log: Logger
-  readonly clock: Clock
-  /** Returns a value in [0, 1). */
-  readonly random: () => number
 }
 
 type CheckedHeartbeat = Heartbeat & Pick<MemberArrival, 'replaces'>

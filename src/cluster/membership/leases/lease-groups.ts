@@ -1,25 +1,15 @@
-import {
-  expireLivenessMarkers,
-  restoreLivenessMarkers,
-  type Catalog,
-  type LeaseMarker,
-} from '../../../catalog/index.js'
-import type { Clock, Timer } from '../../../lib/async/clock.js'
-import type { StallClock } from '../../../lib/async/stall-clock.js'
+import { expireLivenessMarkers, restoreLivenessMarkers, type LeaseMarker } from '../../../catalog/index.js'
+import type { Timer } from '../../../lib/async/clock.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
-import type { Logger } from '../../../lib/telemetry/index.js'
 import { timings, type Timings } from '../../timings.js'
+import type { MembershipOptions } from '../types.js'
 
-export interface LeaseGroupsDeps {
-  readonly catalog: Catalog
+export interface LeaseGroupsDeps extends Pick<MembershipOptions, 'catalog' | 'stalls' | 'clock' | 'log'> {
   /** The ID of this server. */
   readonly holder: string
-  readonly stalls: StallClock
-  readonly clock: Clock
-  readonly log: Logger
 }
 
 /** A client agent's last heartbeat. */

@@ -2,7 +2,7 @@ import assert from 'node:assert'
 import t from 'tap'
 import { Authorizer, readRules } from '../../../../src/policy/index.js'
 import { Catalog, register, type RegistrationReads } from '../../../../src/catalog/index.js'
-import { openViews, ViewHub } from '../../../../src/cluster/index.js'
+import { ViewHub, Views } from '../../../../src/cluster/index.js'
 import type { Caller } from '../../../../src/model/acl/access.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { MusterError } from '../../../../src/lib/errors.js'
@@ -50,7 +50,7 @@ async function open() {
   await server.start()
   const rpc = createRpcClient({ clock: systemClock })
   const servers = testSelector(rpc, () => [`127.0.0.1:${server.ports.lan}`])
-  const views = openViews({ rpc, servers, clock: slowClock, log: new RecordingLog(), token: () => 'own' })
+  const views = new Views({ rpc, servers, clock: slowClock, log: new RecordingLog(), token: () => 'own' })
   const close = async (): Promise<void> => {
     views.close()
     rpc.close()

@@ -1,9 +1,9 @@
 import type { Test } from 'tap'
 import { Catalog, register } from '../../../../src/catalog/index.js'
 import {
-  openViews,
   registerAgeHandler,
   ViewHub,
+  Views,
   type ViewHubOptions,
   type ViewsOptions,
 } from '../../../../src/cluster/index.js'
@@ -45,7 +45,7 @@ export async function viewServers(t: Test, hubOptions: Partial<ViewHubOptions> =
   const client = async (options: Partial<ViewsOptions> = {}, ranked = ['a:1', 'b:1']) => {
     const servers = testSelector(rpc, () => ranked, clock)
     servers.start()
-    const views = openViews({ rpc, servers, clock, log: new RecordingLog(), ...options })
+    const views = new Views({ rpc, servers, clock, log: new RecordingLog(), ...options })
     const seen = await Catalog.open({ store: views.store, clock })
     t.teardown(() => {
       views.close()

@@ -2,7 +2,7 @@ import type { Test } from 'tap'
 import t from 'tap'
 import { Catalog, deregister, register } from '../../../../src/catalog/index.js'
 import { createRpcClient, type RpcServer } from '../../../../src/cluster/rpc/index.js'
-import { openViews, ViewHub, type Views, type ViewsOptions } from '../../../../src/cluster/index.js'
+import { ViewHub, Views, type ViewsOptions } from '../../../../src/cluster/index.js'
 import { viewMethods, type ViewUpdate } from '../../../../src/cluster/client/views/view-messages.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
@@ -68,7 +68,7 @@ async function client(
   const rpc = createRpcClient({ clock: systemClock })
   const servers = testSelector(rpc, addresses)
   servers.start()
-  const views = openViews({
+  const views = new Views({
     rpc,
     servers,
     clock,
