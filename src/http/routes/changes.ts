@@ -1,3 +1,4 @@
+import { firstOf } from '../../lib/async/first-of.js'
 import type { RequestedRead } from '../../model/acl/access.js'
 import { isChangeEntry, mergeCursors, mergeResults } from '../../changes/index.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
@@ -81,24 +82,19 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   }
   const others = query.has('local') ? [] : changeLog.otherServers()
   const own = { name: settings().nodeName }
-  const done = new AbortController()
-  const stop = (): void => {
-    done.abort()
-  }
-  request.abortSignal().addEventListener('abort', stop)
+
   const attempt = (read: Promise<ServerChanges>): Promise<ServerChanges | undefined> =>
     waitAtMost(clock, timeout + responseMs, read).catch((error: unknown) => {
       if (errorCode(error) === 'CHANGES_BUSY') throw error
       log.debug("failed to read a server's change log", { error: errorMessage(error) })
       return undefined
     })
-  const results = await Promise.all([
-    attempt(readOwn(deps, changeLog, request, done.signal)),
-    ...others.map(async server => (server.isDown ? undefined : attempt(readOther(server, request, done.signal)))),
-  ]).finally(() => {
-    request.abortSignal().removeEventListener('abort', stop)
-    stop()
-  })
+  const results = await firstOf(request.abortSignal(), signal =>
+    Promise.all([
+      attempt(readOwn(deps, changeLog, request, signal)),
+      ...others.map(async server => (server.isDown ? undefined : attempt(readOther(server, request, signal)))),
+    ]),
+  )
   const servers = [own, ...others]
   const entries = mergeResults(results.map(result => result?.entries ?? []))
   const body: ChangeLogJson = {

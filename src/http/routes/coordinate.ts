@@ -7,7 +7,7 @@ import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'
 import { namedDatacenter } from '../request/registration-body.js'
 import type { RouteDeps } from '../deps.js'
-import { builtJson } from '../reads/reads.js'
+import { builtJson, notFoundBody } from '../reads/reads.js'
 import { readsNamedNode } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
@@ -92,9 +92,7 @@ function node({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiRe
       if (found !== undefined && !aclFilter.canRead('node', found.node))
         throw denied(request.caller, 'node', 'read', name)
       const matching = inSegment(found === undefined ? [] : [found], request)
-      return matching.length === 0
-        ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(JSON.stringify(matching.map(nodeCoordinateJson)))
+      return matching.length === 0 ? notFoundBody : builtJson(JSON.stringify(matching.map(nodeCoordinateJson)))
     },
   })
 }

@@ -1,5 +1,4 @@
 import type { CatalogReads } from '../../catalog/index.js'
-import { MusterError } from '../../lib/errors.js'
 import type { ProblemJson } from '../../model/api/agent.js'
 import type { DeclaredListJson } from '../../model/api/catalog.js'
 import { checkPermission, type AclFilter } from '../../policy/index.js'
@@ -9,6 +8,7 @@ import type { RequestQuery } from '../request/query.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import { mappedJsonList } from '../response/body-serializer.js'
 import type { ApiRequest, Route } from '../route.js'
+import { badParameter } from './bad-parameter.js'
 
 const types = ['key', 'query', 'node'] as const
 type ListedType = (typeof types)[number]
@@ -64,10 +64,7 @@ export const declaredRoutes = (deps: RouteDeps): readonly Route[] => [
 function oneOf<Type extends string>(allowed: readonly Type[], text: string): Type {
   const type = allowed.find(one => one === text)
   if (type !== undefined) return type
-  throw new MusterError('HTTP_PARAMETER', 'Invalid type of declared object', {
-    status: 400,
-    hint: `use one of: ${allowed.join(', ')}`,
-  })
+  throw badParameter('Invalid type of declared object', `use one of: ${allowed.join(', ')}`)
 }
 
 function listProblems({ declarations, agent }: RouteDeps, { query, caller }: ApiRequest): ApiResponse {

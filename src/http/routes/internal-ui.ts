@@ -11,7 +11,7 @@ import { json, type ApiResponse } from '../response/api-response.js'
 import type { RouteDeps } from '../deps.js'
 import { filter, waiting } from '../parameters.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
-import { builtJson } from '../reads/reads.js'
+import { builtJson, notFoundBody } from '../reads/reads.js'
 import { readsNamedNode } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
@@ -21,6 +21,7 @@ import { jsonList } from '../response/body-serializer.js'
 import { localityJson } from '../../model/catalog/locality.js'
 import type { Fragments } from '../serializers/fragments.js'
 import { instanceCounts } from '../../fleet/index.js'
+import { badParameter } from './bad-parameter.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -145,12 +146,11 @@ async function dnsLookup({ lookupDns, settings }: RouteDeps, { query }: ApiReque
   const name = required(query.first('name'), 'Missing name').toLowerCase().replace(/\.$/, '')
   const type = (query.first('type') || 'A').toUpperCase()
   const { domain, altDomain } = settings()
-  const badRequest = (message: string, hint: string): MusterError =>
-    new MusterError('HTTP_PARAMETER', message, { status: 400, hint })
+
   if (!recordTypes.includes(type))
-    throw badRequest(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
+    throw badParameter(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
   if (![domain, altDomain].some(zone => zone !== '' && name.endsWith(`.${zone}`)))
-    throw badRequest(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
+    throw badParameter(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
   if (lookupDns === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
   const { code, records } = await lookupDns(name, type)
   return json({
@@ -188,7 +188,7 @@ function node(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
     build: (_isClientWaiting, aclFilter) => {
       const found = catalog.nodes.find(name)
       return found === undefined || !aclFilter.canRead('node', found.node)
-        ? { status: 404, type: '', bytes: Buffer.alloc(0) }
+        ? notFoundBody
         : builtJson(nodeInfo(deps.fragmentsFor(request), nodeDetails(deps, found, aclFilter)))
     },
   })
@@ -217,14 +217,11 @@ function services(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
         isClientWaiting,
         chosen => {
           const byName = new Map<string, Instance[]>()
-          for (const { name, instance } of chosen) {
-            addTo(byName, name, instance)
-          }
-          return builtJson(
-            JSON.stringify(
-              [...byName].map(([name, instances]) => summary(name, instances, datacenter, dns.onlyPassing)),
-            ),
+          for (const { name, instance } of chosen) addTo(byName, name, instance)
+          const summaries = [...byName].map(([name, instances]) =>
+            summary(name, instances, datacenter, dns.onlyPassing),
           )
+          return builtJson(JSON.stringify(summaries))
         },
       )
     },

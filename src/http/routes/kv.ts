@@ -26,6 +26,7 @@ import type { Caller } from '../../model/acl/access.js'
 import { jsonList, mappedJsonList, type ResponseContent } from '../response/body-serializer.js'
 import { itemBytes } from '../response/work-queue.js'
 import { filtering, visiting, type Work } from '../../lib/async/in-slices.js'
+import { badParameter } from './bad-parameter.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -208,7 +209,7 @@ function rejectConflictingFlags(query: RequestQuery, flags: readonly string[]): 
   const params = [...query.entries()].filter(([name]) => name !== 'token')
   const sorted = new URLSearchParams(params.map(([name, value]): [string, string] => [name, value]))
   sorted.sort()
-  throw new MusterError('HTTP_PARAMETER', `Conflicting flags: ${sorted.toString()}`, { status: 400 })
+  throw badParameter(`Conflicting flags: ${sorted.toString()}`)
 }
 
 /**

@@ -2,9 +2,9 @@ import { MusterError } from '../../lib/errors.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
 import type { RouteDeps } from '../deps.js'
 import { activeResources, takeProfile, type ProfileKind } from '../../lib/telemetry/index.js'
-import type { ParameterDocs } from '../parameters.js'
 import type { ApiRequest, Operation, Route } from '../route.js'
 import { pause } from '../../lib/async/pause.js'
+import { badParameter } from './bad-parameter.js'
 
 /**
  * Default and maximum durations in seconds. The heap default is short because Go returns it immediately, and `consul
@@ -13,32 +13,23 @@ import { pause } from '../../lib/async/pause.js'
 const defaultSeconds = { cpu: 30, heap: 1, trace: 1 } as const
 const maxSeconds = 300
 
-const durationParameters = (kind: keyof typeof defaultSeconds): ParameterDocs => ({
-  seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${defaultSeconds[kind]} by default.`,
-})
-
 /**
  * `/debug/pprof/*`: profiles of this process, if `enable_debug` is set. They are in V8's format, not Go's; `consul
  * debug` bundles them unchanged.
  */
 export const profileRoutes = (deps: RouteDeps): readonly Route[] => [
-  route(deps, 'profile', {
-    summary: 'Capture a CPU profile',
-    parameters: durationParameters('cpu'),
-    handler: request => profile(deps, request, 'cpu'),
-  }),
-  route(deps, 'heap', {
-    summary: 'Capture a heap profile',
-    parameters: durationParameters('heap'),
-    handler: request => profile(deps, request, 'heap'),
-  }),
-  route(deps, 'trace', {
-    summary: 'Capture a trace',
-    parameters: durationParameters('trace'),
-    handler: request => profile(deps, request, 'trace'),
-  }),
+  profileRoute(deps, 'profile', 'cpu', 'Capture a CPU profile'),
+  profileRoute(deps, 'heap', 'heap', 'Capture a heap profile'),
+  profileRoute(deps, 'trace', 'trace', 'Capture a trace'),
   route(deps, 'goroutine', { summary: 'List the active resources of the process', handler: () => resources(deps) }),
 ]
+
+const profileRoute = (deps: RouteDeps, name: string, kind: ProfileKind, summary: string): Route =>
+  route(deps, name, {
+    summary,
+    parameters: { seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${defaultSeconds[kind]} by default.` },
+    handler: request => profile(deps, request, kind),
+  })
 
 /** HEAD reports whether profiling is enabled without capturing a profile. */
 function route(deps: RouteDeps, name: string, fields: Pick<Operation, 'summary' | 'parameters' | 'handler'>): Route {
@@ -104,7 +95,5 @@ function readSeconds(text: string, fallback: number): number {
   if (text === '') return fallback
   const seconds = Number(text)
   if (/^\d+$/.test(text) && seconds >= 1 && seconds <= maxSeconds) return seconds
-  throw new MusterError('HTTP_PARAMETER', `Invalid seconds: "${text}" is not a whole number from 1 to ${maxSeconds}`, {
-    status: 400,
-  })
+  throw badParameter(`Invalid seconds: "${text}" is not a whole number from 1 to ${maxSeconds}`)
 }

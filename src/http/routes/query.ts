@@ -31,6 +31,7 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { hiddenToken, QueryNodes, preparedQueryJson } from '../serializers/query-json.js'
 import { jsonList, mappedJsonList } from '../response/body-serializer.js'
+import { badParameter } from './bad-parameter.js'
 
 /** Large enough for hundreds of tags and datacenters, yet small enough to evaluate on every execution. */
 const bodyLimit = (): number => 64 * 1024
@@ -294,17 +295,15 @@ function readLimit({ query }: ApiRequest): number {
 function readCritical({ query }: ApiRequest): (typeof criticalRequests)[number] | undefined {
   const value = criticalRequests.find(one => one === query.first('critical'))
   if (value !== undefined || !query.has('critical')) return value
-  throw new MusterError('HTTP_PARAMETER', `?critical must be one of ${criticalRequests.join(', ')}`, { status: 400 })
+  throw badParameter(`?critical must be one of ${criticalRequests.join(', ')}`)
 }
 
 function readConnect({ query }: ApiRequest): boolean {
   const text = query.first('connect')
   const value = text === '' ? false : parseBool(text)
   if (value !== undefined) return value
-  throw new MusterError(
-    'HTTP_PARAMETER',
+  throw badParameter(
     `Error parsing 'connect' value: strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`,
-    { status: 400 },
   )
 }
 

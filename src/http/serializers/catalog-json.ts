@@ -117,3 +117,6 @@ const isEmpty = (record: object): boolean => {
   for (const _ in record) return false
   return true
 }
+
+/** In the results of prepared queries and transactions, an empty tag list is null, as in Consul. */
+export const nullIfEmpty = (list: readonly string[]): readonly string[] | null => (list.length === 0 ? null : list)

@@ -1,7 +1,7 @@
 import type { Check, Instance, AddressTranslation, PreparedQuery } from '../../catalog/index.js'
 import type { InstanceJson } from '../../model/api/catalog.js'
 import type { PreparedQueryJson } from '../../model/api/data.js'
-import { checkJson, nodeServiceJson, nodeJson } from './catalog-json.js'
+import { checkJson, nodeJson, nodeServiceJson, nullIfEmpty } from './catalog-json.js'
 
 /** Replaces a token that the caller may not see. */
 export const hiddenToken = '<hidden>'
@@ -63,5 +63,3 @@ export class QueryNodes {
 }
 
 const queryCheckJson = (check: Check) => ({ ...checkJson(check), ServiceTags: nullIfEmpty(check.serviceTags) })
-
-const nullIfEmpty = (list: readonly string[]): readonly string[] | null => (list.length === 0 ? null : list)

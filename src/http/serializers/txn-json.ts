@@ -1,5 +1,5 @@
 import type { TxnResult } from '../../catalog/index.js'
-import { checkJson, nodeServiceJson, nodeJson } from './catalog-json.js'
+import { checkJson, nodeJson, nodeServiceJson, nullIfEmpty } from './catalog-json.js'
 import { kvJson } from './kv-json.js'
 
 /** Serializes one transaction result. Unlike elsewhere, an empty tag list is null. */
@@ -17,5 +17,3 @@ export function resultJson(result: TxnResult, datacenter: string): string {
       })
   }
 }
-
-const nullIfEmpty = (list: readonly string[]): readonly string[] | null => (list.length === 0 ? null : list)

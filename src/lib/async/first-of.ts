@@ -1,6 +1,8 @@
+import type { AbortSignalLike } from './light-signal.js'
+
 /** Settles like the first task that settles, and aborts the others. All of them also abort with `parent`. */
 export async function firstOf<Value>(
-  parent: AbortSignal,
+  parent: AbortSignalLike,
   ...tasks: readonly ((signal: AbortSignal) => Promise<Value>)[]
 ): Promise<Value> {
   const controller = new AbortController()

@@ -11,23 +11,20 @@ import {
 } from '../../../acl/store/index.js'
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
-import { laterVersionHint, type ConsulVersion } from '../../../consul-version.js'
-import { MusterError } from '../../../lib/errors.js'
+import { laterVersionHint } from '../../../consul-version.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { assertSelector } from '../../../acl/auth/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
-import { builtJson } from '../../reads/reads.js'
-import { required } from '../../reads/selection.js'
 import { readAuthMethodBody, readBindingRule } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { authMethodStubJson, authMethodJson, bindingRuleJson } from '../../serializers/acl-json.js'
 import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
+import { idInPath, idMismatch, objectContent, removeObject, written } from './objects.js'
 
 /** Large enough for an auth method's keys and certificates. */
 const bodyLimit = (): number => 512 * 1024
@@ -77,7 +74,12 @@ const methodRoutes = (deps: RouteDeps): readonly Route[] => [
     DELETE: {
       summary: 'Delete an auth method with its rules and tokens',
       parameters: casParameter,
-      ...aclEndpoint(deps, 'acl:write', ({ request }) => removeMethod(deps, request), 'logins'),
+      ...aclEndpoint(
+        deps,
+        'acl:write',
+        call => removeObject(deps, call.request, 'auth-method', deleteAuthMethod),
+        'logins',
+      ),
     },
   },
 ]
@@ -98,7 +100,7 @@ const bindingRuleRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Create a binding rule',
       body: '`AuthMethod`, `BindType` and `BindName`, with `Selector` and `Description`.',
-      ...aclEndpoint(deps, 'acl:write', ({ request }) => createRule(deps, request), 'logins'),
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => putRule(deps, request), 'logins'),
     },
   },
   {
@@ -113,18 +115,25 @@ const bindingRuleRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Update a binding rule',
       parameters: casParameter,
       body: 'The complete rule, as returned by a read.',
-      ...aclEndpoint(deps, 'acl:write', ({ request }) => updateRule(deps, request), 'logins'),
+      ...aclEndpoint(
+        deps,
+        'acl:write',
+        ({ request }) => putRule(deps, request, idInPath(request, 'binding-rule')),
+        'logins',
+      ),
     },
     DELETE: {
       summary: 'Delete a binding rule',
       parameters: casParameter,
-      ...aclEndpoint(deps, 'acl:write', ({ request }) => removeRule(deps, request), 'logins'),
+      ...aclEndpoint(
+        deps,
+        'acl:write',
+        call => removeObject(deps, call.request, 'binding-rule', deleteBindingRule),
+        'logins',
+      ),
     },
   },
 ]
-
-const noName = 'Bad request: Missing auth method name'
-const noId = 'Bad request: Missing binding rule ID'
 
 function listMethods({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   return reads.respondUncached(request, catalog.authMethods.topics.all(), () => {
@@ -134,20 +143,17 @@ function listMethods({ catalog, reads }: RouteDeps, request: ApiRequest): Promis
 }
 
 function showMethod({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const name = required(request.rest, noName)
+  const name = idInPath(request, 'auth-method')
   return reads.respondUncached(request, catalog.authMethods.topics.one(name), () => {
     const method = catalog.authMethods.get(name)
-    return method === undefined
-      ? absentObject(request.consul, 'auth method')
-      : builtJson(JSON.stringify(authMethodJson(method, catalog)))
+    return objectContent(request, 'auth-method', method && authMethodJson(method, catalog))
   })
 }
 
-function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
-  const name = required(rest, noName)
-  const input = readAuthMethodBody(body)
-  if (input.name !== '' && input.name !== name)
-    throw new MusterError('ACL_ID', 'Bad request: AuthMethod Name in URL and payload do not match', { status: 400 })
+function namedInPath(request: ApiRequest): AuthMethodRequest {
+  const name = idInPath(request, 'auth-method')
+  const input = readAuthMethodBody(request.body)
+  if (input.name !== '' && input.name !== name) throw idMismatch('AuthMethod Name')
   return { ...input, name }
 }
 
@@ -161,15 +167,7 @@ async function setMethod(
   await logins.assertReachable(readAuthMethod(catalog, request, consul.maxTokenLifetime))
   const command = withCas(query, 'auth-method', request.name, setAuthMethod(request, randomUUID()))
   const { result } = await catalog.execute(command, cause)
-  const method = catalog.authMethods.get(result)
-  if (method === undefined) throw deletedAfterWrite('auth method')
-  return json(authMethodJson(method, catalog))
-}
-
-async function removeMethod({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
-  const name = required(rest, noName)
-  const command = withCas(query, 'auth-method', name, deleteAuthMethod(name))
-  return deletedObject(consul, 'auth method', (await catalog.execute(command, cause)).result)
+  return json(authMethodJson(written('auth-method', catalog.authMethods.get(result)), catalog))
 }
 
 function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
@@ -181,56 +179,26 @@ function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<
 }
 
 function showRule({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const id = required(request.rest, noId)
+  const id = idInPath(request, 'binding-rule')
   return reads.respondUncached(request, catalog.bindingRules.topics.one(id), () => {
     const rule = catalog.bindingRules.get(id)
-    return rule === undefined
-      ? absentObject(request.consul, 'binding rule')
-      : builtJson(JSON.stringify(bindingRuleJson(rule, catalog, request.consul)))
+    return objectContent(request, 'binding-rule', rule && bindingRuleJson(rule, catalog, request.consul))
   })
 }
 
-async function createRule({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const input = ruleIn(request)
-  assertSameId(input.id, '')
-  const { result } = await catalog.execute(
-    createBindingRule({ ...input, id: randomUUID() }, assertSelector),
-    request.cause,
-  )
-  return ruleResponse(catalog, result, request.consul)
+/** Updates the rule that has this ID, or without an ID creates one. */
+async function putRule(
+  { catalog }: RouteDeps,
+  { body, query, consul, cause }: ApiRequest,
+  id?: string,
+): Promise<ApiResponse> {
+  const input = readBindingRule(body)
+  if (consul.unknownBindTypes.includes(input.bindType)) throw unknownBindType(input.bindType, laterVersionHint)
+  if (input.id !== '' && input.id !== id) throw idMismatch('BindingRule ID')
+  const command =
+    id === undefined
+      ? createBindingRule({ ...input, id: randomUUID() }, assertSelector)
+      : withCas(query, 'binding-rule', id, updateBindingRule({ ...input, id }, assertSelector))
+  const { result } = await catalog.execute(command, cause)
+  return json(bindingRuleJson(written('binding-rule', catalog.bindingRules.get(result)), catalog, consul))
 }
-
-async function updateRule({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const id = required(request.rest, noId)
-  const input = ruleIn(request)
-  assertSameId(input.id, id)
-  const command = withCas(request.query, 'binding-rule', id, updateBindingRule({ ...input, id }, assertSelector))
-  const { result } = await catalog.execute(command, request.cause)
-  return ruleResponse(catalog, result, request.consul)
-}
-
-function ruleIn({ body, consul }: ApiRequest): ReturnType<typeof readBindingRule> {
-  const rule = readBindingRule(body)
-  if (consul.unknownBindTypes.includes(rule.bindType)) throw unknownBindType(rule.bindType, laterVersionHint)
-  return rule
-}
-
-function assertSameId(input: string, id: string): void {
-  if (input !== '' && input !== id)
-    throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
-}
-
-async function removeRule({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
-  const id = required(rest, noId)
-  const command = withCas(query, 'binding-rule', id, deleteBindingRule(id))
-  return deletedObject(consul, 'binding rule', (await catalog.execute(command, cause)).result)
-}
-
-function ruleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
-  const rule = catalog.bindingRules.get(id)
-  if (rule === undefined) throw deletedAfterWrite('binding rule')
-  return json(bindingRuleJson(rule, catalog, consul))
-}
-
-const deletedAfterWrite = (kind: string): MusterError =>
-  new MusterError('ACL_GONE', `the ${kind} was deleted immediately after it was written`)

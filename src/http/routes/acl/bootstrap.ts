@@ -3,14 +3,13 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { bootstrapAcl } from '../../../acl/store/index.js'
 import { readSmallFileBytes } from '../../../lib/fs/small-files.js'
-import { MusterError } from '../../../lib/errors.js'
 import { decodeText } from '../../../lib/text/decode-text.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { readBootstrapSecret } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
-import { tokenJson } from '../../serializers/acl-json.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
+import { writeToken } from './objects.js'
 
 /** The file in the data directory that allows bootstrapping again. */
 const resetFileName = 'acl-bootstrap-reset'
@@ -34,11 +33,9 @@ async function bootstrap({ catalog, clock, settings }: RouteDeps, { request }: A
   const resetFile = dataDir === '' ? undefined : path.join(dataDir, resetFileName)
   const written = resetFile === undefined ? undefined : readSmallFileBytes(resetFile)
   const ids = { accessor: randomUUID(), secret: secret === '' ? randomUUID() : secret }
-  const { result } = await catalog.execute(bootstrapAcl(ids, clock.now(), resetIndexIn(written)), request.cause)
+  const token = await writeToken(catalog, request, bootstrapAcl(ids, clock.now(), resetIndexIn(written)))
   if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
-  const token = catalog.tokens.get(result)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json({ ID: token.secret, ...tokenJson(token, catalog, true, request.consul) })
+  return json({ ID: token.SecretID, ...token })
 }
 
 /** Parses the reset file. Content that is not a number counts as a wrong index. */

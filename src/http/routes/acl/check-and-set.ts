@@ -14,7 +14,17 @@ const objectsOf = (state: CatalogReads) => ({
   'binding-rule': state.bindingRules,
 })
 
-type ObjectKind = keyof ReturnType<typeof objectsOf>
+export type ObjectKind = keyof ReturnType<typeof objectsOf>
+
+const nouns = {
+  'token': 'token',
+  'policy': 'policy',
+  'role': 'role',
+  'auth-method': 'auth method',
+  'binding-rule': 'binding rule',
+} as const
+
+export const nounOf = (kind: ObjectKind) => nouns[kind]
 
 /** An object that is replicated has another index in each datacenter, so its version is its hash. */
 function versionOf(state: CatalogReads, kind: ObjectKind, id: string): string {
@@ -38,7 +48,7 @@ export function withCas<Result>(
     if (version === expected) return command(state)
     const reason = expected === '0' ? 'already exists' : `has been ${version === '0' ? 'deleted' : 'changed'}`
     return {
-      rejection: new MusterError('ACL_CONFLICT', `the ${kind.replace('-', ' ')} ${reason}`, {
+      rejection: new MusterError('ACL_CONFLICT', `the ${nounOf(kind)} ${reason}`, {
         status: 409,
         hint: 'nothing was written; review its current state, and try again',
       }),

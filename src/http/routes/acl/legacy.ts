@@ -112,11 +112,10 @@ const isLegacyToken = ({ catalog, clock }: RouteDeps, token: Token | undefined):
   token !== undefined && token.type !== '' && isLive(catalog, token, clock.now())
 
 async function put(
-  deps: RouteDeps,
+  { catalog, clock }: RouteDeps,
   request: Parameters<typeof putLegacyToken>[0],
   cause: ApiRequest['cause'],
 ): Promise<ApiResponse> {
-  const { catalog, clock } = deps
   const { result } = await catalog.execute(putLegacyToken(request, randomUUID(), clock.now()), cause)
   return json({ ID: result })
 }

@@ -1,12 +1,10 @@
-import { randomUUID } from 'node:crypto'
 import { createLoginToken, logout } from '../../../acl/store/index.js'
-import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { readLogin } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
-import { tokenJson } from '../../serializers/acl-json.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
+import { newTokenIds, writeToken } from './objects.js'
 
 /** Large enough for a bearer token and the login's metadata. */
 const loginLimit = (): number => 128 * 1024
@@ -41,9 +39,5 @@ export const aclLoginRoutes = (deps: RouteDeps): readonly Route[] => [
 
 async function login({ catalog, clock }: RouteDeps, { request, logins }: AclCall): Promise<ApiResponse> {
   const bound = await logins.login(readLogin(request.body))
-  const ids = { accessor: randomUUID(), secret: randomUUID() }
-  const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()), request.cause)
-  const token = catalog.tokens.get(result)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenJson(token, catalog, true, request.consul))
+  return json(await writeToken(catalog, request, createLoginToken(bound, newTokenIds(), clock.now())))
 }

@@ -4,11 +4,8 @@ import { readOnlyPolicyId, type Policy } from '../../../catalog/index.js'
 import { createPolicy, deletePolicy, updatePolicy } from '../../../acl/store/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
-import { builtJson } from '../../reads/reads.js'
-import { required } from '../../reads/selection.js'
 import { readPolicy } from '../../request/acl-bodies.js'
 import { warningHeader } from '../../middleware/registration-warnings.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -16,6 +13,7 @@ import { policyStubJson, policyJson } from '../../serializers/acl-json.js'
 import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
+import { idInPath, idMismatch, objectContent, removeObject, written } from './objects.js'
 
 /** `/v1/acl/policies` and `/v1/acl/policy`. */
 export const aclPolicyRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -54,7 +52,12 @@ export const aclPolicyRoutes = (deps: RouteDeps): readonly Route[] => [
     DELETE: {
       summary: 'Delete a policy',
       parameters: casParameter,
-      ...aclEndpoint(deps, 'acl:write', ({ request }) => remove(deps, request), 'primary'),
+      ...aclEndpoint(
+        deps,
+        'acl:write',
+        ({ request }) => removeObject(deps, request, 'policy', deletePolicy),
+        'primary',
+      ),
     },
   },
   {
@@ -82,11 +85,10 @@ function show(
   request: ApiRequest,
   find: (text: string) => Policy | undefined,
 ): Promise<ApiResponse> {
-  const text = required(request.rest, 'Bad request: Missing policy ID')
+  const text = idInPath(request, 'policy')
   return reads.respondUncached(request, catalog.policies.topics.all(), () => {
     const policy = find(text)
-    if (policy === undefined) return absentObject(request.consul, 'policy')
-    return builtJson(JSON.stringify(policyJson(policy, catalog)))
+    return objectContent(request, 'policy', policy && policyJson(policy, catalog))
   })
 }
 
@@ -97,24 +99,17 @@ async function create({ catalog }: RouteDeps, { body, cause }: ApiRequest): Prom
   return policyResponse(catalog, (await catalog.execute(createPolicy({ ...input, id: randomUUID() }), cause)).result)
 }
 
-async function update({ catalog }: RouteDeps, { body, rest, query, cause }: ApiRequest): Promise<ApiResponse> {
-  const id = required(rest, 'Bad request: Missing policy ID')
+async function update({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { body, query, cause } = request
+  const id = idInPath(request, 'policy')
   const input = readPolicy(body)
-  if (input.id !== '' && input.id !== id)
-    throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
+  if (input.id !== '' && input.id !== id) throw idMismatch('Policy ID')
   const command = withCas(query, 'policy', id, updatePolicy({ ...input, id }))
   return policyResponse(catalog, (await catalog.execute(command, cause)).result)
 }
 
-async function remove({ catalog }: RouteDeps, { rest, query, consul, cause }: ApiRequest): Promise<ApiResponse> {
-  const id = required(rest, 'Bad request: Missing policy ID')
-  const command = withCas(query, 'policy', id, deletePolicy(id))
-  return deletedObject(consul, 'policy', (await catalog.execute(command, cause)).result)
-}
-
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */
 function policyResponse(catalog: RouteDeps['catalog'], id: string): ApiResponse {
-  const policy = catalog.policies.get(id)
-  if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')
+  const policy = written('policy', catalog.policies.get(id))
   return json(policyJson(policy, catalog), 200, warningHeader(unknownKeywordWarnings(policy.rules)))
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { policyTemplates, templatedPolicyError, templateRules, type PolicyTemplate } from '../../../policy/index.js'
+import { policyTemplates, templatedPolicyError, templateRules } from '../../../policy/index.js'
 import { contentHash } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { uuidOf } from '../../../lib/text/uuid.js'
@@ -46,7 +46,7 @@ export const aclTemplateRoutes = (deps: RouteDeps): readonly Route[] => [
 
 function preview({ rest, body }: ApiRequest): ApiResponse {
   const use = { template: rest, name: readTemplateName(body), datacenters: [] }
-  const template: PolicyTemplate | undefined = policyTemplates.get(rest)
+  const template = policyTemplates.get(rest)
   const problem = templatedPolicyError(use, 'token', false)
   if (template === undefined || problem !== undefined)
     throw new MusterError('ACL_INVALID', problem ?? 'there is no such template', { status: 400 })

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import {
   cloneToken,
   createToken,
@@ -8,22 +7,20 @@ import {
   updateToken,
 } from '../../../acl/store/index.js'
 import { isLive, type Token } from '../../../catalog/index.js'
-import type { ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { ExpandedTokenJson } from '../../../model/api/acl.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
-import { required } from '../../reads/selection.js'
 import { readCloneDescription, readToken } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
 import { policyJson, roleJson, tokenStubJson, tokenJson } from '../../serializers/acl-json.js'
 import { casParameter, withCas } from './check-and-set.js'
 import { aclEndpoint, canReadSecrets, type AclCall } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
+import { idInPath, idMismatch, newTokenIds, objectContent, removeObject, writeToken } from './objects.js'
 
 const listParameters = {
   ...waiting,
@@ -95,8 +92,6 @@ export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-const newTokenIds = () => ({ accessor: randomUUID(), secret: randomUUID() })
-
 function list({ catalog, clock, reads }: RouteDeps, call: AclCall): Promise<ApiResponse> {
   const { request } = call
   const matches = tokenFilter(request)
@@ -129,52 +124,29 @@ function tokenFilter({ query }: AclCall['request']): (token: Token) => boolean {
 
 async function create({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const input = readToken(request.body, request.consul, settings().datacenter)
-  const { result } = await catalog.execute(
-    createToken(input, newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
-    request.cause,
-  )
-  return tokenResponse(catalog, result, request.consul)
+  const command = createToken(input, newTokenIds(), clock.now(), request.consul.maxTokenLifetime)
+  return json(await writeToken(catalog, request, command))
 }
 
 async function update({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
-  const accessor = required(request.rest, 'Bad request: Missing token ID')
+  const accessor = idInPath(request, 'token')
   const input = readToken(request.body, request.consul, settings().datacenter)
-  if (input.accessor !== '' && !sameName(input.accessor, accessor))
-    throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
+  if (input.accessor !== '' && !sameName(input.accessor, accessor)) throw idMismatch('Token Accessor ID')
   const command = withCas(request.query, 'token', accessor, updateToken({ ...input, accessor }, clock.now()))
-  const { result } = await catalog.execute(command, request.cause)
-  return tokenResponse(catalog, result, request.consul)
+  return json(await writeToken(catalog, request, command))
 }
 
 async function clone({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const description = readCloneDescription(request.body)
-  const { result } = await catalog.execute(
-    cloneToken(request.rest, description, newTokenIds(), clock.now()),
-    request.cause,
-  )
-  return tokenResponse(catalog, result, request.consul)
-}
-
-async function remove({ catalog }: RouteDeps, { request, secret }: AclCall): Promise<ApiResponse> {
-  const accessor = required(request.rest, 'Bad request: Missing token ID')
-  const command = withCas(request.query, 'token', accessor, deleteToken(accessor, secret))
-  return deletedObject(request.consul, 'token', (await catalog.execute(command, request.cause)).result)
-}
-
-/** Returns a token that was just written, including its secret. */
-function tokenResponse(catalog: RouteDeps['catalog'], accessor: string, consul: ConsulVersion): ApiResponse {
-  const token = catalog.tokens.get(accessor)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenJson(token, catalog, true, consul))
+  return json(await writeToken(catalog, request, cloneToken(request.rest, description, newTokenIds(), clock.now())))
 }
 
 function show(deps: RouteDeps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
-  const accessor = required(call.request.rest, 'Bad request: Missing token ID')
+  const accessor = idInPath(call.request, 'token')
   return reads.respondUncached(call.request, catalog.tokens.topics.one(accessor), caller => {
     const token = findLiveToken(catalog, accessor, clock.now())
-    if (token === undefined) return absentObject(call.request.consul, 'token')
-    return builtJson(JSON.stringify(tokenReadJson(deps, call, token, canReadSecrets({ caller }))))
+    return objectContent(call.request, 'token', token && tokenReadJson(deps, call, token, canReadSecrets({ caller })))
   })
 }
 
@@ -203,3 +175,6 @@ function tokenReadJson({ catalog, settings }: RouteDeps, call: AclCall, token: T
     ResolvedByAgent: settings().nodeName,
   } satisfies ExpandedTokenJson
 }
+
+const remove = (deps: RouteDeps, { request, secret }: AclCall): Promise<ApiResponse> =>
+  removeObject(deps, request, 'token', accessor => deleteToken(accessor, secret))

@@ -1,4 +1,5 @@
 import { isAdvisory } from '../../../agent/index.js'
+import { canReadLocalCheck } from '../../access/local-checks.js'
 import type { RouteDeps } from '../../deps.js'
 import { filter } from '../../parameters.js'
 import { itemFilter } from '../../reads/item-filter.js'
@@ -17,15 +18,11 @@ export const agentAdvisoryCheckRoutes = ({ agent, settings, filterWork }: RouteD
       parameters: filter,
       requires: 'nothing',
       filtersBy: ['node', 'service'],
-      handler: async ({ caller: { authorizer }, query }) => {
+      handler: async ({ caller, query }) => {
         const { nodeName } = settings()
         const visible = [...agent.checks().values()]
           .filter(isAdvisory)
-          .filter(({ serviceId, serviceName }) =>
-            serviceId === ''
-              ? authorizer.allows('node', 'read', nodeName)
-              : authorizer.allows('service', 'read', serviceName),
-          )
+          .filter(check => canReadLocalCheck(caller, nodeName, check))
         const entries = visible.map(check => agentCheckJson(check, nodeName, agent.expansion.secrets))
         return json(
           (await itemFilter(query, 'check', filterWork)?.apply(

@@ -13,6 +13,7 @@ import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { entryId } from '../../request/entry-id.js'
 import { string } from '../../../lib/json/decoders.js'
+import { badParameter } from '../bad-parameter.js'
 
 const report = struct({ Status: string, Output: string })
 
@@ -25,7 +26,7 @@ const statusVerbs = [
 const details =
   'The header `X-Muster-TTL` of the response has the TTL in seconds. With `node`, reports a check of that [external node](../../declared-data.md#external-nodes).'
 
-const checkWriteRequirement: RequestRequirements = {
+export const checkWriteRequirement: RequestRequirements = {
   checkedByHandler: '`service:write` on the service of the check, or `node:write`',
 }
 
@@ -63,8 +64,7 @@ export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
 
 function update(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { Status: status = '', Output: output = '' } = decodeBody(request.body, report)
-  if (!isCheckStatus(status))
-    throw new MusterError('HTTP_PARAMETER', `Invalid check status: '${status}'`, { status: 400 })
+  if (!isCheckStatus(status)) throw badParameter(`Invalid check status: '${status}'`)
   return reportStatus(deps, request, status, output)
 }
 

@@ -2,6 +2,7 @@ import { requireServiceWriteById, type UnreadyCheck } from '../../../agent/index
 import type { Caller } from '../../../model/acl/access.js'
 import type { EndMaintenanceResult } from '../../../model/end-maintenance.js'
 import { checkPermission } from '../../../policy/index.js'
+import { canReadLocalCheck } from '../../access/local-checks.js'
 import type { RouteDeps } from '../../deps.js'
 import { readWait } from '../../reads/read-options.js'
 import { json } from '../../response/api-response.js'
@@ -57,11 +58,9 @@ async function endMaintenance(deps: RouteDeps, request: ApiRequest): Promise<End
   return { State: isServed ? 'served' : 'unsynced', Checks: [] }
 }
 
-const checksJson = (unready: readonly UnreadyCheck[], { authorizer }: Caller, node: string) =>
+const checksJson = (unready: readonly UnreadyCheck[], caller: Caller, node: string) =>
   unready
-    .filter(({ check: { serviceId, serviceName } }) =>
-      serviceId === '' ? authorizer.allows('node', 'read', node) : authorizer.allows('service', 'read', serviceName),
-    )
+    .filter(({ check }) => canReadLocalCheck(caller, node, check))
     .slice(0, maxListedChecks)
     .map(({ check, reason }) => ({
       CheckID: check.id,

@@ -1,10 +1,10 @@
-import { MusterError } from '../../../lib/errors.js'
 import { agentWrite } from '../../access/agent-requirements.js'
 import type { RouteDeps } from '../../deps.js'
 import { decodeBody, struct } from '../../request/decode.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
 import { list, string } from '../../../lib/json/decoders.js'
+import { badParameter } from '../bad-parameter.js'
 
 const body = struct({ Token: string, Addresses: list(string) })
 const maxAddresses = 32
@@ -23,8 +23,7 @@ export const agentEnrollRoutes = (deps: RouteDeps): readonly Route[] => [
       filtersBy: 'nothing',
       handler: async request => {
         const { Token = '', Addresses = [] } = decodeBody(request.body, body)
-        if (Addresses.length > maxAddresses)
-          throw new MusterError('HTTP_PARAMETER', `at most ${maxAddresses} addresses are allowed`, { status: 400 })
+        if (Addresses.length > maxAddresses) throw badParameter(`at most ${maxAddresses} addresses are allowed`)
         const restarts = await deps.enroll(Token, Addresses)
         if (restarts) await deps.portsClosed
         return json({ Restarts: restarts })

@@ -48,6 +48,9 @@ const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
 /** Returns the header that explains the response status. */
 const reason = (reason: string): readonly string[] => ['X-Consul-Reason', headerText(reason)]
 
+const respond = (request: ApiRequest, status: Aggregated, view: object): ApiResponse =>
+  wantsText(request) ? text(status, codes[status], reason(status)) : json(view, codes[status], reason(status))
+
 function byId(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const id = entryId(request.rest, deps.agent.services())
   if (id === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing serviceID', { status: 500 })
@@ -60,7 +63,7 @@ function byId(deps: RouteDeps, request: ApiRequest): ApiResponse {
   }
   checkPermission(request.caller, 'service', 'read', { found: service.definition.name, by: id })
   const { status, view } = health(deps, service)
-  return wantsText(request) ? text(status, codes[status], reason(status)) : json(view, codes[status], reason(status))
+  return respond(request, status, view)
 }
 
 function byName(deps: RouteDeps, request: ApiRequest): ApiResponse {
@@ -74,14 +77,11 @@ function byName(deps: RouteDeps, request: ApiRequest): ApiResponse {
     return wantsText(request) ? text(why, 404, reason(why)) : json([], 404, reason(why))
   }
   const status = worst(found.map(one => one.status))
-  const headers = reason(status)
-  return wantsText(request)
-    ? text(status, codes[status], headers)
-    : json(
-        found.map(({ view }) => view),
-        codes[status],
-        headers,
-      )
+  return respond(
+    request,
+    status,
+    found.map(({ view }) => view),
+  )
 }
 
 /** Returns a service's aggregated health, from its own checks and the node checks, which apply to every service. */

@@ -1,6 +1,5 @@
 import type { Writable } from 'node:stream'
 import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
-import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import type { LogLevel, LogLine } from '../../../lib/telemetry/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
@@ -8,6 +7,7 @@ import { withoutKeys } from '../../access/log-filter.js'
 import type { ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { badParameter } from '../bad-parameter.js'
 
 const levels: Readonly<Record<string, LogLevel>> = {
   trace: 'trace',
@@ -50,8 +50,7 @@ function monitor(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const word = query.first('loglevel')
   const name = word === '' ? 'info' : word.toLowerCase()
   const level = Object.hasOwn(levels, name) ? levels[name] : undefined
-  if (level === undefined)
-    throw new MusterError('HTTP_PARAMETER', `Bad request: Unknown log level: ${word}`, { status: 400 })
+  if (level === undefined) throw badParameter(`Bad request: Unknown log level: ${word}`)
   const asJson = query.has('logjson') && (parseBool(query.first('logjson')) ?? true)
   const readsAllKeys = request.caller.authorizer.allowsAll('key', 'read')
   const format = (line: LogLine): string => (readsAllKeys ? line : withoutKeys(line))[asJson ? 'json' : 'text']

@@ -13,7 +13,6 @@ import { agentStats } from '../../serializers/agent-stats.js'
 import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
 import { consentNotice, isSingleServer, restartJson } from '../../../config/index.js'
-import { MusterError } from '../../../lib/errors.js'
 import { maskMessage } from '../../../lib/text/secret-values.js'
 import { workingDirectory } from '../../../lib/fs/paths.js'
 import { warningHeader } from '../../middleware/registration-warnings.js'
@@ -23,6 +22,7 @@ import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
 import { memberJson, lostContactJson } from '../../serializers/agent-json.js'
 import { coordinateJson } from '../../serializers/coordinate-json.js'
 import { debugConfigJson } from '../../serializers/debug-config-json.js'
+import { badParameter } from '../bad-parameter.js'
 
 /** `/v1/agent/self`, `members`, `host`, `ready` and `version`. */
 export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -162,12 +162,9 @@ async function members(
   const aclFilter = AclFilter.of(caller, filtersBy)
   const wan = query.first('wan') !== ''
   const segment = query.first('segment')
-  if (wan && segment !== '' && segment !== '_all')
-    throw new MusterError('HTTP_PARAMETER', 'Cannot provide a segment with wan=true', { status: 400 })
+  if (wan && segment !== '' && segment !== '_all') throw badParameter('Cannot provide a segment with wan=true')
   if (segment !== '' && segment !== '_all')
-    throw new MusterError('HTTP_PARAMETER', `segment "${segment}" not found: there are no network segments`, {
-      status: 400,
-    })
+    throw badParameter(`segment "${segment}" not found: there are no network segments`)
   const selection = itemFilter(query, 'member', filterWork)
   if (!wan) await membership.cache?.follow()
   const isSample = !wan && membership.cache?.isSample === true
@@ -195,12 +192,8 @@ const nodeOfWanMember = (name: string): string => name.slice(0, name.lastIndexOf
 async function ready({ agent, catalog, settings, readiness }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const requested = query.first('level')
   const level = requested === '' ? 'writable' : requested
-  if (!isReadinessLevel(level)) {
-    throw new MusterError('HTTP_PARAMETER', `level=${level} is not a readiness level`, {
-      status: 400,
-      hint: `levels are ${readinessLevels.join(', ')}`,
-    })
-  }
+  if (!isReadinessLevel(level))
+    throw badParameter(`level=${level} is not a readiness level`, `levels are ${readinessLevels.join(', ')}`)
   const facts = { agent: agent.readiness(), singleServer: isSingleServer(settings()), loaded: catalog.loaded }
   // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
   const response = readyAt(level, {

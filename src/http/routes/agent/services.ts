@@ -32,18 +32,22 @@ import { builtJson, type HttpReads } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 import { entryId } from '../../request/entry-id.js'
+import { badParameter } from '../bad-parameter.js'
+import { checkWriteRequirement } from './check-reports.js'
 
 const serviceWriteRequirement: RequestRequirements = { checkedByHandler: '`service:write` on the name of the service' }
 const serviceRegisterRequirement: RequestRequirements = {
   checkedByHandler:
     '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
 }
-const checkWriteRequirement: RequestRequirements = {
-  checkedByHandler: '`service:write` on the service of the check, or `node:write`',
-}
 const checkRegisterRequirement: RequestRequirements = {
   checkedByHandler:
     '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
+}
+
+const maintenanceParameters = {
+  enable: '`true` enables maintenance mode, `false` disables it. Required.',
+  reason: 'Shown as the output of the maintenance check.',
 }
 
 /** The agent's own services and checks: lists, registration, maintenance. */
@@ -116,10 +120,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'own-node',
     PUT: {
       summary: 'Set maintenance mode for a service',
-      parameters: {
-        enable: '`true` enables maintenance mode, `false` disables it. Required.',
-        reason: 'Shown as the output of the maintenance check.',
-      },
+      parameters: maintenanceParameters,
       requires: serviceWriteRequirement,
       filtersBy: 'nothing',
       handler: request => setMaintenance(deps, request, serviceId(deps, request)),
@@ -166,10 +167,7 @@ const checkRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'local',
     PUT: {
       summary: 'Set maintenance mode for the node',
-      parameters: {
-        enable: '`true` enables maintenance mode, `false` disables it. Required.',
-        reason: 'Shown as the output of the maintenance check.',
-      },
+      parameters: maintenanceParameters,
       requires: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
       filtersBy: 'nothing',
       handler: request => setMaintenance(deps, request, undefined),
@@ -386,8 +384,7 @@ async function setMaintenance(
   const word = query.first('enable')
   if (!query.has('enable')) throw new MusterError('HTTP_MISSING', 'Missing value for enable', { status: 400 })
   const enable = parseBool(word)
-  if (enable === undefined)
-    throw new MusterError('HTTP_PARAMETER', `Invalid value for enable: "${word}"`, { status: 400 })
+  if (enable === undefined) throw badParameter(`Invalid value for enable: "${word}"`)
   if (await agent.setMaintenance(id, enable, query.first('reason'), cause())) return empty()
   rejectUnknownEntry(consul, 'service', id ?? '', agent.services())
   return text(`No service registered with ID "${id ?? ''}"`, 404)

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { closingController } from '../../../lib/async/closing-controller.js'
 import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
-import { errorMessage, MusterError } from '../../../lib/errors.js'
+import { errorMessage } from '../../../lib/errors.js'
 import { pause } from '../../../lib/async/pause.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import type { InternalResponse, InternalRequest } from '../../../cluster/rpc/index.js'
@@ -16,6 +16,7 @@ import type { ApiRequest, Route } from '../../route.js'
 import { PollPacer } from '../../../lib/async/poll-pacer.js'
 import type { Caller } from '../../../model/acl/access.js'
 import { StreamMemory, type StreamShare } from '../../response/stream-memory.js'
+import { badParameter } from '../bad-parameter.js'
 
 /** Maximum watches per stream. The web UI shows few lists at a time, and each costs the agent a blocking query. */
 const maxWatches = 24
@@ -57,12 +58,11 @@ export const agentStreamRoutes = (deps: RouteDeps, memory = new StreamMemory()):
 function stream(deps: RouteDeps, memory: StreamMemory, { query, header }: ApiRequest): ApiResponse {
   const targets = query.all('watch')
   const problem = targetsError(targets)
-  if (problem !== undefined) {
-    throw new MusterError('HTTP_PARAMETER', problem, {
-      status: 400,
-      hint: 'pass each request in its own parameter: ?watch=/v1/catalog/services&watch=/v1/agent/members',
-    })
-  }
+  if (problem !== undefined)
+    throw badParameter(
+      problem,
+      'pass each request in its own parameter: ?watch=/v1/catalog/services&watch=/v1/agent/members',
+    )
   const secret = secretOf(query, header)
   return {
     kind: 'stream',

@@ -8,7 +8,6 @@ import type { ServerHealth } from '../../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
 import { boolean, integer, string, type Decoder } from '../../../lib/json/decoders.js'
 import { DecodeError } from '../../../lib/json/decode-error.js'
-import { MusterError } from '../../../lib/errors.js'
 import type { RequestRequirement } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { decodeBody, struct } from '../../request/decode.js'
@@ -18,6 +17,7 @@ import { applyConsistency } from '../../reads/consistency.js'
 import { invalidDuration } from '../../request/json-body.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { badParameter } from '../bad-parameter.js'
 import { operatorOf } from './raft.js'
 
 const autopilotRead: RequestRequirement = {
@@ -147,13 +147,8 @@ const readConfiguration = (body: Buffer) =>
 function casOf(query: RequestQuery): number | undefined {
   if (!query.has('cas')) return undefined
   const text = query.first('cas')
-  if (!/^\d{1,15}$/.test(text)) {
-    throw new MusterError(
-      'HTTP_PARAMETER',
-      `Bad request: Error parsing cas value: ${JSON.stringify(text)} is not a whole number`,
-      { status: 400 },
-    )
-  }
+  if (!/^\d{1,15}$/.test(text))
+    throw badParameter(`Bad request: Error parsing cas value: ${JSON.stringify(text)} is not a whole number`)
   return Number(text)
 }
 

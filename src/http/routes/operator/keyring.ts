@@ -12,6 +12,7 @@ import type { ParameterDocs } from '../../parameters.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { RequestRequirement } from '../../access/requirements.js'
 import type { Operation, Route } from '../../route.js'
+import { badParameter } from '../bad-parameter.js'
 
 const keyringRead: RequestRequirement = {
   resource: 'keyring',
@@ -133,5 +134,4 @@ function checkRelayFactor(query: RequestQuery): void {
     throw badRequest('Invalid relay-factor: Relay factor must be in range: [0, 5]')
 }
 
-const badRequest = (message: string): MusterError =>
-  new MusterError('HTTP_PARAMETER', `Bad request: ${message}`, { status: 400 })
+const badRequest = (message: string): MusterError => badParameter(`Bad request: ${message}`)

@@ -6,7 +6,8 @@ import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { applyConsistency } from '../../reads/consistency.js'
-import type { ApiRequest, Route } from '../../route.js'
+import type { ApiRequest, Operation, Route } from '../../route.js'
+import { badParameter } from '../bad-parameter.js'
 
 /** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
 export const operatorRaftRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -36,22 +37,18 @@ export const operatorRaftRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/operator/raft/transfer-leader',
     accepts: 'forwarded',
-    POST: {
-      summary: 'Transfer Raft leadership',
-      parameters: { id: 'The ID of the new leader; any server if omitted.' },
-      requires: { resource: 'operator', access: 'write' },
-      filtersBy: 'nothing',
-      handler: request => transferLeader(deps, request),
-    },
-    PUT: {
-      summary: 'Transfer Raft leadership',
-      parameters: { id: 'The ID of the new leader; any server if omitted.' },
-      requires: { resource: 'operator', access: 'write' },
-      filtersBy: 'nothing',
-      handler: request => transferLeader(deps, request),
-    },
+    POST: transferOperation(deps),
+    PUT: transferOperation(deps),
   },
 ]
+
+const transferOperation = (deps: RouteDeps): Operation => ({
+  summary: 'Transfer Raft leadership',
+  parameters: { id: 'The ID of the new leader; any server if omitted.' },
+  requires: { resource: 'operator', access: 'write' },
+  filtersBy: 'nothing',
+  handler: request => transferLeader(deps, request),
+})
 
 /** @throws MusterError 500 on a client agent, if the request was not forwarded to a server */
 export function operatorOf({ operator }: Membership): ClusterOperator {
@@ -97,15 +94,11 @@ const raftProtocol = '3'
 async function removePeer({ membership }: RouteDeps, { query, cause }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   const address = query.first('address')
-  if (id === '' && address === '') {
-    throw new MusterError(
-      'HTTP_PARAMETER',
+  if (id === '' && address === '')
+    throw badParameter(
       "Bad request: Must specify either ?id with the server's ID or ?address with IP:port of peer to remove",
-      { status: 400 },
     )
-  }
-  if (id !== '' && address !== '')
-    throw new MusterError('HTTP_PARAMETER', 'Bad request: Must specify only one of ?id or ?address', { status: 400 })
+  if (id !== '' && address !== '') throw badParameter('Bad request: Must specify only one of ?id or ?address')
   await operatorOf(membership).removePeer(id !== '' ? { id } : { address }, cause())
   return empty()
 }
