@@ -1,3 +1,18 @@
+/*
+ * Decides which nodes a round of the export writes.
+ *
+ * Invariant: a node has at most one write that the cache of Consul's catalog may lack. Until that write is read back,
+ * a plan may show a difference that no longer exists, so the node is not written again.
+ *
+ * | state       | event                                           | next state  |
+ * | ----------- | ----------------------------------------------- | ----------- |
+ * | current     | the plan shows a difference                     | behind      |
+ * | behind      | the wanted copy has changed, or a retry is due  | unconfirmed |
+ * | behind      | the plan shows no difference                    | current     |
+ * | unconfirmed | the write has been read back                    | behind      |
+ *
+ * A node without a record is current. A record outlives its difference by a minute, to count the attempts.
+ */
 import { runInSlices, visiting } from '../../lib/async/in-slices.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { sameData } from '../../lib/data/plain-data.js'
@@ -5,6 +20,9 @@ import type { NodeCopy } from './node-copy.js'
 import { livenessRemoval, nodeRemoval, nodeUpdate, type NodeUpdate } from './operations.js'
 import type { ConsulNode, ExportPlan } from './plan.js'
 import type { Rejection } from './write.js'
+
+/** `since` is the time of the oldest change that Consul lacks. */
+type NodeState = { readonly kind: 'current' } | { readonly kind: 'behind' | 'unconfirmed'; readonly since: number }
 
 /** A node that differs in Consul, or that did so recently. All times are monotonic milliseconds. */
 interface NodeWrites {
@@ -16,10 +34,7 @@ interface NodeWrites {
   /** The size of the last update. A change counts twice, because a registration may have to follow it. */
   size: number
   writtenAt: number
-  /** Whether the node has yet to be read back. Until then, the cache may lack the write. */
-  isUnconfirmed: boolean
-  /** The time of the oldest change that Consul lacks. */
-  behindSince: number | undefined
+  state: NodeState
   rejection: string | undefined
 }
 
@@ -34,7 +49,15 @@ const retryAt = ({ attempts, writtenAt, rejection }: NodeWrites): number => {
   return failures > 0 ? writtenAt + retryDelay(backoff, failures) : writtenAt
 }
 
-/** Decides which nodes a round writes. A write that does not converge backs off, but a new change is never delayed. */
+/** A large update takes several rounds, which count as one attempt while it shrinks. */
+function countAttempt(node: NodeWrites, { changes, registrations }: NodeUpdate, now: number): void {
+  const size = 2 * changes.length + registrations.length
+  if (node.attempts <= 0 || size >= node.size) node.attempts++
+  node.size = size
+  node.writtenAt = now
+}
+
+/** A write that does not converge backs off, but a new change is never delayed. */
 export class ExportBacklog {
   /** By name in lower case. */
   readonly #nodes = new Map<string, NodeWrites>()
@@ -43,14 +66,17 @@ export class ExportBacklog {
 
   /** Infinity if Consul lacks no change. */
   get behindSince(): number {
-    return [...this.#nodes.values()].reduce((oldest, one) => Math.min(oldest, one.behindSince ?? Infinity), Infinity)
+    return [...this.#nodes.values()].reduce(
+      (oldest, { state }) => (state.kind === 'current' ? oldest : Math.min(oldest, state.since)),
+      Infinity,
+    )
   }
 
   /** When `select` next has something to do without a change; Infinity if never. */
   get dueAt(): number {
     return [...this.#nodes.values()]
-      .filter(one => !one.isUnconfirmed)
-      .map(one => (one.behindSince === undefined ? one.writtenAt + rememberMs : retryAt(one)))
+      .filter(one => one.state.kind !== 'unconfirmed')
+      .map(one => (one.state.kind === 'current' ? one.writtenAt + rememberMs : retryAt(one)))
       .reduce((a, b) => Math.min(a, b), Infinity)
   }
 
@@ -86,21 +112,20 @@ export class ExportBacklog {
     const consider = (update: NodeUpdate, wanted?: NodeCopy, existing?: ConsulNode): void => {
       const node = this.#recordOf(update.node)
       differing.add(node)
-      node.behindSince ??= changedAt
-      if (node.isUnconfirmed) return
-      if (!sameData(node.wanted, wanted)) {
+      if (node.state.kind === 'unconfirmed') return
+      let since = node.state.kind === 'behind' ? node.state.since : changedAt
+      const hasChanged = !sameData(node.wanted, wanted)
+      if (hasChanged) {
         // If the previous write has arrived, Consul lacks only what has changed since.
         if (node.wanted !== undefined && nodeUpdate(node.wanted, existing) === undefined)
-          node.behindSince = Math.max(node.behindSince, node.writtenAt)
+          since = Math.max(since, node.writtenAt)
         node.wanted = wanted
         node.attempts = 0
-      } else if (now < retryAt(node)) return
-      // A large update takes several rounds, which count as one attempt while it shrinks.
-      const size = 2 * update.changes.length + update.registrations.length
-      if (node.attempts <= 0 || size >= node.size) node.attempts++
-      node.size = size
-      node.writtenAt = now
-      node.isUnconfirmed = true
+      }
+      const isDue = hasChanged || now >= retryAt(node)
+      node.state = { kind: isDue ? 'unconfirmed' : 'behind', since }
+      if (!isDue) return
+      countAttempt(node, update, now)
       selected.push(update)
     }
     for (const update of [...removals.map(nodeRemoval), ...reclaimed.map(livenessRemoval)]) consider(update)
@@ -113,8 +138,8 @@ export class ExportBacklog {
       }),
     )
     for (const [key, node] of this.#nodes) {
-      if (differing.has(node) || node.isUnconfirmed) continue
-      node.behindSince = undefined
+      if (differing.has(node) || node.state.kind === 'unconfirmed') continue
+      node.state = { kind: 'current' }
       if (node.rejection !== undefined || now >= node.writtenAt + rememberMs) this.#nodes.delete(key)
     }
     return selected
@@ -138,18 +163,20 @@ export class ExportBacklog {
 
   /** Records that the next plan reflects these writes. */
   confirmed(updates: readonly NodeUpdate[]): void {
-    for (const { node } of updates) this.#recordOf(node).isUnconfirmed = false
+    for (const { node } of updates) {
+      const record = this.#recordOf(node)
+      if (record.state.kind === 'unconfirmed') record.state = { kind: 'behind', since: record.state.since }
+    }
   }
 
   #recordOf(name: string): NodeWrites {
-    const node = this.#nodes.get(name.toLowerCase()) ?? {
+    const node: NodeWrites = this.#nodes.get(name.toLowerCase()) ?? {
       name,
       wanted: undefined,
       attempts: 0,
       size: 0,
       writtenAt: -Infinity,
-      isUnconfirmed: false,
-      behindSince: undefined,
+      state: { kind: 'current' },
       rejection: undefined,
     }
     this.#nodes.set(name.toLowerCase(), node)
