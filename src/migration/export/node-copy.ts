@@ -3,35 +3,29 @@
 import type { CatalogReads, Node } from '../../catalog/index.js'
 import { list, number, stringMap, text } from '../../lib/data/field-values.js'
 import { fieldsOf, objectsOf, type Fields } from '../../lib/data/plain-data.js'
+import type { CheckJson, NodeDetailsJson, ServiceJson } from '../../model/api/catalog.js'
+import type { Unchecked } from '../../model/api/common.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { livenessCheckId, markKey, markOutput } from './mark.js'
 import { isSharedService } from '../mirror/node-request.js'
 
 /** It has only the fields that every Consul accepts. */
-export interface ServiceCopy {
-  readonly ID: string
-  readonly Service: string
+export interface ServiceCopy extends Pick<
+  ServiceJson,
+  'ID' | 'Service' | 'Address' | 'Port' | 'Weights' | 'EnableTagOverride'
+> {
   readonly Tags: readonly string[]
-  readonly Address: string
   readonly TaggedAddresses: Fields
-  readonly Port: number
   readonly Meta: Fields
-  readonly Weights: { readonly Passing: number; readonly Warning: number }
-  readonly EnableTagOverride: boolean
 }
 
 /** It has no definition, which consul-esm would run, and not the check's own output, which changes too often. */
-export interface CheckCopy {
-  readonly CheckID: string
-  readonly Name: string
-  readonly Status: string
-  readonly Notes: string
-  readonly ServiceID: string
-  readonly ServiceName: string
+export interface CheckCopy extends Pick<
+  CheckJson,
+  'CheckID' | 'Name' | 'Status' | 'Notes' | 'ServiceID' | 'ServiceName' | 'Output' | 'Type'
+> {
   /** Consul copies them from the service only when the check is written. */
   readonly ServiceTags: readonly string[]
-  readonly Output: string
-  readonly Type: string
 }
 
 export interface NodeCopy {
@@ -99,7 +93,7 @@ export function copyOfLocalNode(catalog: CatalogReads, node: Node, clusterId: st
 }
 
 /** @param listed an entry of `/v1/internal/ui/nodes` */
-export const copyOfConsulNode = (listed: Fields): NodeCopy => ({
+export const copyOfConsulNode = (listed: Unchecked<NodeDetailsJson>): NodeCopy => ({
   node: {
     Node: text(listed.Node),
     Address: text(listed.Address),

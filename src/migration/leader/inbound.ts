@@ -98,23 +98,6 @@ function mirror(deps: MirroringDeps, source: ConsulApi, closed: AbortSignal): Pr
     if (!closed.aborted) deps.onOwnCopies(count)
   }
   const { catalog, cache, clock, onStarted } = deps
-  const { onCopied, onError, onHidden, onInvalid, onLocked } = mirrorReports(deps, address)
-  return mirrorConsul(
-    {
-      catalog,
-      source,
-      cache,
-      clock,
-      prefixes,
-      excluded,
-      onStarted,
-      onOwnCopies,
-      onCopied,
-      onError,
-      onHidden,
-      onInvalid,
-      onLocked,
-    },
-    closed,
-  )
+  const reports = mirrorReports(deps, address)
+  return mirrorConsul({ catalog, source, cache, clock, prefixes, excluded, onStarted, onOwnCopies, ...reports }, closed)
 }

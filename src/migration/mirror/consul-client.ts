@@ -39,7 +39,7 @@ interface ConsulRequest {
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string
-  readonly timeoutMs: number
+  readonly timeoutMs?: number
 }
 
 export const keysPath = (prefix: string): string => `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}`
@@ -62,11 +62,7 @@ export async function postWithoutToken(
   body: string,
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly body: string }> {
-  const response = await send(
-    { ...api, token: '' },
-    { method: 'POST', path, body, timeoutMs: responseTimeoutMs },
-    signal,
-  )
+  const response = await send({ ...api, token: '' }, { method: 'POST', path, body }, signal)
   return { status: response.status, body: response.body.toString() }
 }
 
@@ -114,7 +110,7 @@ export async function runTransaction(
   signal: AbortSignal,
 ): Promise<TransactionOutcome> {
   const path = '/v1/txn'
-  const request = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
+  const request = { method: 'PUT', path, body: JSON.stringify(operations) } as const
   const { status, body } = await send(api, request, signal)
   const { Results, Errors } = tryParseObject(body.toString()) ?? {}
   if (status === 200) return { results: objectsOf(Results), errors: [] }
@@ -132,14 +128,14 @@ export async function putToConsul(
   sent: Fields | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const request = { method: 'PUT', path, body: JSON.stringify(sent ?? {}), timeoutMs: responseTimeoutMs } as const
+  const request = { method: 'PUT', path, body: JSON.stringify(sent ?? {}) } as const
   const { status, body } = await send(api, request, signal)
   if (status !== 200) throw statusError(api.address, path, status, body)
 }
 
 async function send(
   { address, token, caCert }: ConsulApi,
-  { method, path, body: sent, timeoutMs }: ConsulRequest,
+  { method, path, body: sent, timeoutMs = responseTimeoutMs }: ConsulRequest,
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly index: number; readonly hasLeader: boolean; readonly body: Buffer }> {
   const request = {
