@@ -31,6 +31,16 @@ export function Ago({ at, plain = false }: { readonly at: string; readonly plain
   )
 }
 
+/** The age of a state at the end of a row, if it is known. */
+export function StateAge({ since }: { readonly since: string | undefined }) {
+  if (since === undefined) return null
+  return (
+    <span class="since">
+      <Ago at={since} />
+    </span>
+  )
+}
+
 /** Formats the time of day, adding the date if it is not today. */
 export function clockText(at: number): string {
   const time = new Date(at)

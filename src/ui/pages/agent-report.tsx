@@ -5,7 +5,7 @@ import { datacenter } from '../route.js'
 import type { Live } from '../live/live.js'
 import { Copyable } from '../components/copy.js'
 import { StatusMark } from '../components/status.js'
-import { Ago } from '../components/time.js'
+import { StateAge } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 
@@ -74,11 +74,7 @@ function ReportedProblems({ fleet, node }: { readonly fleet: FleetStatus; readon
         <p key={Message}>
           <StatusMark status={Severity === 'error' ? 'critical' : 'warning'} iconOnly /> <strong>{Message}</strong>{' '}
           {/* The time of a problem that several nodes have is the earliest among them. */}
-          {Since !== undefined && Nodes.length === 1 && (
-            <span class="since">
-              <Ago at={Since} />
-            </span>
-          )}
+          {Nodes.length === 1 && <StateAge since={Since} />}
         </p>
       ))}
       <p>

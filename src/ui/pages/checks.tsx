@@ -3,7 +3,7 @@ import type { CheckJson } from '../../model/api/catalog.js'
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
 import { stateOf, StatusMark } from '../components/status.js'
-import { Ago, clockText } from '../components/time.js'
+import { clockText, StateAge } from '../components/time.js'
 import { agentRefreshMs, useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 
@@ -50,11 +50,7 @@ export function TagChecks({ service: { TagsFromChecks } }: { readonly service: A
           <div class="check">
             <strong>{words.tagCheck(tag, Status === 'passing')}</strong>
             <span class="faint">{words.tagCheckDetail(Type)}</span>
-            {StatusSince !== undefined && (
-              <span class="since">
-                <Ago at={StatusSince} />
-              </span>
-            )}
+            <StateAge since={StatusSince} />
           </div>
           {Output !== '' && (
             <pre tabIndex={0} class="short">
@@ -87,11 +83,7 @@ function CheckDetails({
           {Type} {!['', '0s'].includes(Interval) && words.every(Interval)}
         </span>
         {Advisory === true && <span class="tag">{words.advisory}</span>}
-        {StatusSince !== undefined && (
-          <span class="since">
-            <Ago at={StatusSince} />
-          </span>
-        )}
+        <StateAge since={StatusSince} />
       </div>
       {Notes !== '' && <p>{Notes}</p>}
       {Output !== '' && !(isAgentCheck && Status === 'passing') && (

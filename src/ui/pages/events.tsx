@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { EventJson } from '../../model/api/data.js'
 import { request } from '../api.js'
+import { Form, TextInput } from '../components/form.js'
 import { useLive } from '../live/live.js'
 import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
@@ -45,39 +46,18 @@ function Fire() {
   const { isBusy, failure, run } = useAction()
   const [name, setName] = useState('')
   const [payload, setPayload] = useState('')
+  const fire = async (): Promise<void> => {
+    await request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, payload)
+    // Text that was typed in the meantime stays.
+    setName(now => (now === name ? '' : now))
+    setPayload(now => (now === payload ? '' : now))
+  }
   return (
-    <form
-      class="filters"
-      onSubmit={event => {
-        event.preventDefault()
-        run(async () => {
-          await request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, payload)
-          // Text that was typed in the meantime stays.
-          setName(now => (now === name ? '' : now))
-          setPayload(now => (now === payload ? '' : now))
-        })
-      }}
-    >
-      <input
-        type="text"
-        aria-label={words.newName}
-        placeholder={words.newName}
-        value={name}
-        onInput={event => {
-          setName(event.currentTarget.value)
-        }}
-      />
-      <input
-        type="text"
-        aria-label={words.newPayload}
-        placeholder={words.newPayload}
-        value={payload}
-        onInput={event => {
-          setPayload(event.currentTarget.value)
-        }}
-      />
+    <Form class="filters" onSubmit={() => run(fire)}>
+      <TextInput aria-label={words.newName} placeholder={words.newName} value={name} onInput={setName} />
+      <TextInput aria-label={words.newPayload} placeholder={words.newPayload} value={payload} onInput={setPayload} />
       <button disabled={isBusy || name === ''}>{words.fire}</button>
       {failure}
-    </form>
+    </Form>
   )
 }

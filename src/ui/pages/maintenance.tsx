@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { request, withQuery } from '../api.js'
 import { Action, useAction } from '../components/action.js'
 import { Dialog, useDialog } from '../components/dialog.js'
+import { Form, TextField } from '../components/form.js'
 import { texts } from '../texts.js'
 
 const { service: words } = texts
@@ -45,25 +46,9 @@ function ReasonDialog({
   }
   return (
     <Dialog title={title} onClose={onClose}>
-      <form
-        onSubmit={event => {
-          event.preventDefault()
-          run(start)
-        }}
-      >
+      <Form onSubmit={() => run(start)}>
         <p>{words.maintainHint}</p>
-        <label class="field">
-          {words.reason}
-          <input
-            type="text"
-            autocomplete="off"
-            maxLength={500}
-            value={reason}
-            onInput={event => {
-              setReason(event.currentTarget.value)
-            }}
-          />
-        </label>
+        <TextField label={words.reason} maxLength={500} value={reason} onInput={setReason} />
         {failure}
         <div class="buttons">
           <button class="main" disabled={isBusy}>
@@ -73,7 +58,7 @@ function ReasonDialog({
             {texts.cancel}
           </button>
         </div>
-      </form>
+      </Form>
     </Dialog>
   )
 }

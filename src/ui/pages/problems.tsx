@@ -2,7 +2,7 @@ import type { AgentProblemJson } from '../../model/api/agent.js'
 import type { CheckJson } from '../../model/api/catalog.js'
 import { linkTo } from '../route.js'
 import { healthStates, stateOf, StatusMark } from '../components/status.js'
-import { Ago } from '../components/time.js'
+import { StateAge } from '../components/time.js'
 import { texts } from '../texts.js'
 
 const { overview } = texts
@@ -51,11 +51,7 @@ export function Problems({ problems }: { readonly problems: readonly ProblemItem
               {detail}
               {remedy !== undefined && <span class="remedy">{remedy}</span>}
             </span>
-            {since !== undefined && (
-              <span class="since">
-                <Ago at={since} />
-              </span>
-            )}
+            <StateAge since={since} />
           </a>
         </li>
       ))}

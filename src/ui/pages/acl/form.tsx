@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { ApiError, request, withQuery } from '../../api.js'
+import { Form, TextInput } from '../../components/form.js'
 import { datacenter, linkTo } from '../../route.js'
 import { ConflictNotice } from '../../components/conflict.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
@@ -89,12 +90,7 @@ function ObjectForm({ kind, id, onSecret }: ObjectFormProps) {
     return fieldsOf(kind, saved)
   }
   return (
-    <form
-      onSubmit={event => {
-        event.preventDefault()
-        draft.save(write, showsSecret ? undefined : list)
-      }}
-    >
+    <Form onSubmit={() => draft.save(write, showsSecret ? undefined : list)}>
       <h2>{isNew ? words.newTitle(words.nouns[kind.tab]) : titleOf(kind, stored ?? draft.values)}</h2>
       {draft.conflict === undefined && unavailable}
       <ConflictNotice noun={words.nouns[kind.tab]} conflict={draft.conflict} labelOf={shortLabelOf} />
@@ -116,7 +112,7 @@ function ObjectForm({ kind, id, onSecret }: ObjectFormProps) {
           {words.declared} <ServerOrigin origin={origin} />. {words.declaredDetail}
         </p>
       )}
-    </form>
+    </Form>
   )
 }
 
@@ -193,15 +189,12 @@ function AclField({ label, form, value, onInput }: FieldProps) {
           ))}
         </select>
       ) : (
-        <input
-          type="text"
+        <TextInput
           autocomplete="off"
           spellcheck={false}
           readOnly={onInput === undefined}
           value={value}
-          onInput={event => {
-            onInput?.(event.currentTarget.value)
-          }}
+          onInput={onInput}
         />
       )}
     </label>

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { TokenJson } from '../../../model/api/acl.js'
 import { request } from '../../api.js'
 import { useAction } from '../../components/action.js'
+import { Form, TextField } from '../../components/form.js'
 import { logInWith } from '../../session.js'
 import { texts } from '../../texts.js'
 
@@ -24,28 +25,14 @@ export function LogIn({ note = words.anonymous }: { readonly note?: string }) {
 function WithSecret() {
   const { isBusy, failure, run } = useAction()
   const [secret, setSecret] = useState('')
+  const logIn = async (): Promise<void> => {
+    // An operator must be able to log in while the servers have no leader.
+    await request('GET', '/v1/acl/token/self?stale', undefined, { secret: secret.trim() })
+    logInWith(secret.trim())
+  }
   return (
-    <form
-      onSubmit={event => {
-        event.preventDefault()
-        run(async () => {
-          // An operator must be able to log in while the servers have no leader.
-          await request('GET', '/v1/acl/token/self?stale', undefined, { secret: secret.trim() })
-          logInWith(secret.trim())
-        })
-      }}
-    >
-      <label class="field">
-        {words.token}
-        <input
-          type="password"
-          autocomplete="off"
-          value={secret}
-          onInput={event => {
-            setSecret(event.currentTarget.value)
-          }}
-        />
-      </label>
+    <Form onSubmit={() => run(logIn)}>
+      <TextField label={words.token} type="password" value={secret} onInput={setSecret} />
       <p class="faint">{words.tokenDetail}</p>
       {failure}
       <div class="buttons">
@@ -53,7 +40,7 @@ function WithSecret() {
           {words.logIn}
         </button>
       </div>
-    </form>
+    </Form>
   )
 }
 
@@ -66,23 +53,8 @@ function WithJwt() {
     logInWith(((await response.json()) as TokenJson).SecretID)
   }
   return (
-    <form
-      onSubmit={event => {
-        event.preventDefault()
-        run(logIn)
-      }}
-    >
-      <label class="field">
-        {words.jwtMethod}
-        <input
-          type="text"
-          autocomplete="off"
-          value={method}
-          onInput={event => {
-            setMethod(event.currentTarget.value)
-          }}
-        />
-      </label>
+    <Form onSubmit={() => run(logIn)}>
+      <TextField label={words.jwtMethod} value={method} onInput={setMethod} />
       <label class="field">
         {words.jwtToken}
         <textarea
@@ -98,6 +70,6 @@ function WithJwt() {
       <div class="buttons">
         <button disabled={isBusy || method.trim() === '' || jwt.trim() === ''}>{words.logIn}</button>
       </div>
-    </form>
+    </Form>
   )
 }

@@ -1,3 +1,4 @@
+import { TextField } from '../../components/form.js'
 import { datacenter, linkTo } from '../../route.js'
 import { notYetCreated, useDraft } from '../../components/use-draft.js'
 import { texts } from '../../texts.js'
@@ -15,19 +16,13 @@ export function NewKey({ prefix }: { readonly prefix: string }) {
   }
   return (
     <>
-      <label class="field">
-        {words.name}
-        <input
-          type="text"
-          spellcheck={false}
-          autocomplete="off"
-          readOnly={draft.isSaving}
-          value={name}
-          onInput={event => {
-            draft.edit('Key', event.currentTarget.value)
-          }}
-        />
-      </label>
+      <TextField
+        label={words.name}
+        spellcheck={false}
+        readOnly={draft.isSaving}
+        value={name}
+        onInput={text => draft.edit('Key', text)}
+      />
       <ValueForm
         draft={draft}
         isComplete={name !== '' && !name.endsWith('/')}

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Editor } from '../../components/editor.js'
+import { Form } from '../../components/form.js'
 import { languageOf, type Language } from '../../components/highlight.js'
 import type { Draft } from '../../components/use-draft.js'
 import { texts } from '../../texts.js'
@@ -25,12 +26,7 @@ export function ValueForm({ draft, isComplete, isReadOnly = false, onSave, child
   const language = chosen ?? languageOf(value)
   const syntaxError = language === 'json' && value !== '' ? jsonSyntaxError(value) : undefined
   return (
-    <form
-      onSubmit={event => {
-        event.preventDefault()
-        onSave()
-      }}
-    >
+    <Form onSubmit={onSave}>
       <Editor label={words.value} value={value} language={language} onInput={onInput} />
       {syntaxError !== undefined && <p class="warning">{words.badJson(syntaxError)}</p>}
       {draft.failure}
@@ -58,7 +54,7 @@ export function ValueForm({ draft, isComplete, isReadOnly = false, onSave, child
         </label>
         {children}
       </div>
-    </form>
+    </Form>
   )
 }
 
