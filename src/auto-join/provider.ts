@@ -26,7 +26,7 @@ export const execHint = 'use "exec=PROGRAM ARGS" with a program that prints the 
 
 /** An error in an entry. It must not quote a value, which may be a misplaced secret. */
 export const invalid = (message: string, hint?: string): MusterError =>
-  new MusterError('AUTO_JOIN_INVALID', message, hint === undefined ? {} : { hint })
+  new MusterError('AUTO_JOIN_INVALID', message, { hint })
 
 /** The value of an environment variable. As in the clouds' own tools, an empty one counts as unset. */
 export const valueOr = (value: string | undefined, fallback: string): string =>

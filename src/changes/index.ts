@@ -1,7 +1,6 @@
 export { ChangeLog, type ChangeLogSettings } from './change-log.js'
 export { ChangeCopier, maxChunkBytes, maxUnwrittenEntries } from './copies/copier.js'
-export type { InventoryResponse, PeerServer } from './copies/peers.js'
-export type { LogFile } from './storage.js'
+export type { PeerServer } from './copies/peers.js'
 export { mergeCursors } from './cursor.js'
 export { ChangeFiles } from './files.js'
 export { MemoryStorage } from './memory.js'

@@ -1,3 +1,9 @@
+export interface MusterErrorOptions {
+  readonly status?: number | undefined
+  readonly hint?: string | undefined
+  readonly cause?: unknown
+}
+
 /**
  * The only error type in muster. Callers branch on `code`, never on the message. `status` is the HTTP status if the
  * error ends a request. `hint` tells the user what to do and is shown on its own line.
@@ -8,7 +14,7 @@ export class MusterError extends Error {
   readonly status: number
   readonly hint: string | undefined
 
-  constructor(code: string, message: string, options: { status?: number; hint?: string; cause?: unknown } = {}) {
+  constructor(code: string, message: string, options: MusterErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.code = code
     this.status = options.status ?? 500

@@ -1,11 +1,11 @@
-import { MusterError } from '../../lib/errors.js'
+import { MusterError, type MusterErrorOptions } from '../../lib/errors.js'
 
 /** A failed login. The status is 500, as in Consul. */
-export const loginFailed = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
+export const loginFailed = (message: string, options: MusterErrorOptions = {}): MusterError =>
   new MusterError('ACL_LOGIN_FAILED', message, options)
 
 /** An invalid binding rule or auth method. The status is 500, as in Consul. */
-export const invalidLoginConfig = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
+export const invalidLoginConfig = (message: string, options: MusterErrorOptions = {}): MusterError =>
   new MusterError('ACL_INVALID', message, options)
 
 /** An identity provider returned no usable response. The caller adds context to the message. */

@@ -1,11 +1,8 @@
 import type { AuthMethodType } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { compileFilter, Meter } from '../../lib/filter/index.js'
+import { compileFilter, InvalidFilter, Meter } from '../../lib/filter/index.js'
 import { selectableFields, type VerifiedIdentity } from './identity.js'
 import { invalidLoginConfig } from './errors.js'
-
-/** The prefix of filter errors, which is stripped here. */
-const filterErrorPrefix = 'Failed to create boolean expression evaluator: '
 
 /**
  * Validates a binding rule's selector against its auth method type.
@@ -16,12 +13,8 @@ export function assertSelector(selector: string, { type }: { readonly type: Auth
     compileFilter(selector, selectableFields[type], new Meter())
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    throw invalidLoginConfig(
-      `invalid Binding Rule: Selector is invalid: ${error.message.replace(filterErrorPrefix, '')}`,
-      {
-        ...(error.hint !== undefined && { hint: error.hint }),
-      },
-    )
+    const reason = error instanceof InvalidFilter ? error.reason : error.message
+    throw invalidLoginConfig(`invalid Binding Rule: Selector is invalid: ${reason}`, { hint: error.hint })
   }
 }
 
@@ -36,7 +29,7 @@ export function selects(selector: string, type: AuthMethodType, identity: Verifi
   try {
     return compileFilter(selector, selectableFields[type], meter)(identity.selectable)
   } catch (error) {
-    if (error instanceof MusterError && error.code === 'FILTER_INVALID') return false
+    if (error instanceof InvalidFilter) return false
     throw error
   }
 }

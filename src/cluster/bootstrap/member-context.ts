@@ -10,6 +10,7 @@ import type { FormationOptions } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 import type { RecordRaftChange } from './types.js'
 import { lanAddress } from '../addresses.js'
+import type { ServerRaftStatus } from '../server-messages.js'
 
 /** The dependencies of the functions that bootstrap, join, leave or recover an etcd cluster on this server. */
 export interface MemberContext extends Omit<FormationOptions, 'openStore'> {
@@ -72,4 +73,23 @@ export async function callKnownServer<Request, Response>(
   const info = knownServers.get(id)
   if (info === undefined) throw new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`)
   return method.call(rpc, lanAddress(info), request, { timeout: 2000, signal })
+}
+
+/** Returns this server's current Raft status. */
+export async function localServerStatus({
+  self,
+  admin,
+  member,
+}: Pick<MemberContext, 'self' | 'admin' | 'member'>): Promise<ServerRaftStatus> {
+  const status = await admin.status()
+  return {
+    id: self.id,
+    cluster: status.cluster,
+    member: status.member,
+    leader: status.leader,
+    learner: status.learner,
+    term: status.term,
+    index: status.appliedIndex,
+    lastContact: status.leader === '' ? member.lastContact : 0,
+  }
 }

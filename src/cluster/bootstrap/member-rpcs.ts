@@ -12,8 +12,8 @@ import { runningOriginal } from './join/running-original.js'
 import { cloneError } from '../clone-error.js'
 import { awaitedVoters } from './raft/first-majority.js'
 import type { ServerGroup } from './discovery/server-group.js'
-import type { MemberContext } from './member-context.js'
-import { methods, type ServerRaftStatus } from '../server-messages.js'
+import { localServerStatus, type MemberContext } from './member-context.js'
+import { methods } from '../server-messages.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
 import { wrongDatacenter } from '../agent-info.js'
 import type { FormationDeps } from './formation-deps.js'
@@ -129,25 +129,6 @@ function registerMemberHandlers(group: ServerGroup, { context, raft, portChecks,
     await context.etcdProcess.changePeerSecurity(security)
     context.member.expectChange()
   })
-}
-
-/** Returns this server's current Raft status. */
-export async function localServerStatus({
-  self,
-  admin,
-  member,
-}: Pick<MemberContext, 'self' | 'admin' | 'member'>): Promise<ServerRaftStatus> {
-  const status = await admin.status()
-  return {
-    id: self.id,
-    cluster: status.cluster,
-    member: status.member,
-    leader: status.leader,
-    learner: status.learner,
-    term: status.term,
-    index: status.appliedIndex,
-    lastContact: status.leader === '' ? member.lastContact : 0,
-  }
 }
 
 /** @throws MusterError STORE_NO_LEADER unless the cluster has a leader, which may be another server */

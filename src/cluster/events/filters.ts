@@ -85,5 +85,4 @@ export function acceptsEvent(
   }
 }
 
-const invalid = (message: string, hint?: string): MusterError =>
-  new MusterError('EVENT_INVALID', message, hint === undefined ? {} : { hint })
+const invalid = (message: string, hint?: string): MusterError => new MusterError('EVENT_INVALID', message, { hint })

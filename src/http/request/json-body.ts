@@ -9,7 +9,7 @@ export class BodyError extends MusterError {
   readonly detail: string
 
   constructor(detail: string, hint?: string, prefix = 'Request decode failed: ') {
-    super('HTTP_DECODE', prefix + detail, { status: 400, ...(hint !== undefined && { hint }) })
+    super('HTTP_DECODE', prefix + detail, { status: 400, hint })
     this.detail = detail
   }
 }

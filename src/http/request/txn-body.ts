@@ -143,4 +143,4 @@ const nodeOperation = ({ Verb: verb = '', Node: input = {} }: NodeBody): TxnOp =
 
 const parseError = (detail: string): MusterError => new BodyError(detail, undefined, errorPrefix)
 const tooLarge = (message: string, hint?: string): MusterError =>
-  new MusterError('HTTP_TOO_LARGE', message, { status: 413, ...(hint !== undefined && { hint }) })
+  new MusterError('HTTP_TOO_LARGE', message, { status: 413, hint })

@@ -1,7 +1,7 @@
 import { errorMessage } from '../errors.js'
 import { didYouMean } from '../text/hint.js'
 import { nearest } from '../text/nearest.js'
-import { filterInvalid } from './filter-errors.js'
+import { InvalidFilter } from './filter-errors.js'
 import type { Meter } from './meter.js'
 import { parseFilter, type FilterComparison, type FilterExpression } from './parse.js'
 import { isObject } from '../data/plain-data.js'
@@ -23,7 +23,7 @@ export function compileFilter(expression: string, tree: SelectorTree, meter: Met
   const parsed = parseFilter(expression)
   const length = regexLength(parsed)
   if (length > maxRegexesLength)
-    throw filterInvalid(`the regular expressions are ${length} characters long, ${maxRegexesLength} are allowed`)
+    throw new InvalidFilter(`the regular expressions are ${length} characters long, ${maxRegexesLength} are allowed`)
   return compile(parsed, tree, meter)
 }
 
@@ -85,7 +85,7 @@ function descend(field: SelectorField, depth: number, comparison: FilterComparis
 function compare(field: SelectorField, comparison: FilterComparison, meter: Meter): Predicate {
   const test = positive(field, comparison, meter)
   if (test === undefined) {
-    throw filterInvalid(
+    throw new InvalidFilter(
       `Invalid match operator "${comparison.operator}" for selector "${comparison.selector.join('.')}"`,
       operatorHint(field),
     )
@@ -125,7 +125,7 @@ function regexTest(source: string, meter: Meter): Predicate {
       return regex.test(text)
     }
   } catch (error) {
-    throw filterInvalid(`Failed to compile regular expression ${JSON.stringify(source)}: ${errorMessage(error)}`)
+    throw new InvalidFilter(`Failed to compile regular expression ${JSON.stringify(source)}: ${errorMessage(error)}`)
   }
 }
 
@@ -145,7 +145,7 @@ function parseBoolean(comparison: FilterComparison): boolean {
 }
 
 const uncoercible = ({ value, selector }: FilterComparison, expected: string): Error =>
-  filterInvalid(`Failed to coerce value "${value}" for selector "${selector.join('.')}": it is not ${expected}`)
+  new InvalidFilter(`Failed to coerce value "${value}" for selector "${selector.join('.')}": it is not ${expected}`)
 
 function unknownSelector(path: readonly string[], known: readonly string[]): Error {
   const near = nearest(path.at(-1) ?? '', known)
@@ -155,7 +155,7 @@ function unknownSelector(path: readonly string[], known: readonly string[]): Err
         ? 'it has no fields'
         : `valid fields: ${known.join(', ')}`
       : didYouMean(near)
-  return filterInvalid(`Selector "${path.join('.')}" is not valid`, hint)
+  return new InvalidFilter(`Selector "${path.join('.')}" is not valid`, hint)
 }
 
 function operatorHint(field: SelectorField): string {

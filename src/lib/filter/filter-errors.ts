@@ -1,11 +1,14 @@
 import { MusterError } from '../errors.js'
 
 /** Error for an invalid filter. Consul responds with 500, and its clients show the text before the colon. */
-export const filterInvalid = (reason: string, hint?: string): MusterError =>
-  new MusterError('FILTER_INVALID', `Failed to create boolean expression evaluator: ${reason}`, {
-    status: 500,
-    ...(hint !== undefined && { hint }),
-  })
+export class InvalidFilter extends MusterError {
+  readonly reason: string
+
+  constructor(reason: string, hint?: string) {
+    super('FILTER_INVALID', `Failed to create boolean expression evaluator: ${reason}`, { hint })
+    this.reason = reason
+  }
+}
 
 /** Error for a filter that would block the agent for too long. */
 export const filterTooCostly = (): MusterError =>

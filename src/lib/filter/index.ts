@@ -1,4 +1,4 @@
 export { compileFilter } from './compile.js'
-export { filterTooCostly } from './filter-errors.js'
+export { filterTooCostly, InvalidFilter } from './filter-errors.js'
 export { Meter } from './meter.js'
 export type { SelectorTree } from './selector-tree.js'

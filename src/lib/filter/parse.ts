@@ -1,4 +1,4 @@
-import { filterInvalid } from './filter-errors.js'
+import { InvalidFilter } from './filter-errors.js'
 
 /** The operation of a comparison; each may be `negated`. */
 export type Test = 'equal' | 'in' | 'empty' | 'matches'
@@ -63,7 +63,7 @@ interface Operand {
  */
 export function parseFilter(text: string): FilterExpression {
   if (text.length > maxExpressionLength)
-    throw filterInvalid(`the expression is ${text.length} characters long, ${maxExpressionLength} are allowed`)
+    throw new InvalidFilter(`the expression is ${text.length} characters long, ${maxExpressionLength} are allowed`)
   return new Parser(text).parseAll()
 }
 
@@ -105,7 +105,7 @@ class Parser {
   }
 
   #nested(read: () => FilterExpression): FilterExpression {
-    if (++this.#depth > maxDepth) throw filterInvalid(`the expression is nested more than ${maxDepth} deep`)
+    if (++this.#depth > maxDepth) throw new InvalidFilter(`the expression is nested more than ${maxDepth} deep`)
     const expression = read()
     this.#depth--
     return expression
@@ -136,7 +136,7 @@ class Parser {
     const number = this.#consume(/-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?/y)
     if (number !== undefined) {
       if (!/^(?:[\s)]|$)/.test(this.#text.slice(this.#at, this.#at + 1)))
-        throw filterInvalid(`at character ${at + 1}: invalid number; put it in quotes if it is a string`)
+        throw new InvalidFilter(`at character ${at + 1}: invalid number; put it in quotes if it is a string`)
       return { at, raw: number, selector: undefined }
     }
     const selector = this.#selector()
@@ -171,7 +171,7 @@ class Parser {
     const quoted = this.#consume(/"(?:[^"\\]|\\[^])*"/y)
     if (quoted !== undefined) return unquote(quoted.slice(1, -1), at)
     if (this.#text[at] === '"' || this.#text[at] === '`')
-      throw filterInvalid(`at character ${at + 1}: unterminated string literal`)
+      throw new InvalidFilter(`at character ${at + 1}: unterminated string literal`)
     return undefined
   }
 
@@ -186,11 +186,11 @@ class Parser {
     this.#consume(/\s*/y)
   }
 
-  #expected(what: string, at?: number): ReturnType<typeof filterInvalid> {
+  #expected(what: string, at?: number): InvalidFilter {
     if (at === undefined) this.#space()
     const position = at ?? this.#at
     const found = position >= this.#text.length ? 'the end' : JSON.stringify(this.#text.slice(position, position + 20))
-    return filterInvalid(`at character ${position + 1}: expected ${what}, found ${found}`)
+    return new InvalidFilter(`at character ${position + 1}: expected ${what}, found ${found}`)
   }
 }
 
@@ -229,7 +229,7 @@ function unquote(body: string, at: number): string {
             ? String.fromCodePoint(codePoint)
             : undefined
       if (char === undefined) {
-        throw filterInvalid(
+        throw new InvalidFilter(
           `at character ${at + 1}: invalid escape ${sequence} in a string`,
           'write \\\\ for a backslash, or put the string in backticks',
         )

@@ -116,7 +116,7 @@ class RuleReader {
 }
 
 const parseError = (problem: string, hint?: string): MusterError =>
-  new MusterError('ACL_RULES_INVALID', `Failed to parse ACL rules: ${problem}`, hint === undefined ? {} : { hint })
+  new MusterError('ACL_RULES_INVALID', `Failed to parse ACL rules: ${problem}`, { hint })
 
 const invalid = (what: string, found: string, location: string, mayList: boolean): MusterError =>
   new MusterError('ACL_RULES_INVALID', `Invalid ${what}: ${JSON.stringify(found)}`, {

@@ -25,7 +25,7 @@ export function translateLegacyRules(text: string): string {
     const { at, message, hint } = error.problem
     throw new MusterError('ACL_RULES_INVALID', `Failed to parse rules: At ${lines.label(at)}: ${message}`, {
       status: 400,
-      ...(hint !== undefined && { hint }),
+      hint,
     })
   }
 }
