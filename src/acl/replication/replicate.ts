@@ -30,37 +30,31 @@ export interface ReplicationBatch<Kind extends ReplicatedKind> {
 export const replicateObjects: {
   readonly [Kind in ReplicatedKind]: (batch: ReplicationBatch<Kind>) => CatalogCommand<readonly string[]>
 } = {
-  policies:
-    ({ upserts, deletes }) =>
-    state =>
-      drafted(draft => {
-        policyWrites.replicate(draft, state.policies, changed(upserts, state.policies), deletes)
-        return []
-      })(state),
-  roles:
-    ({ upserts, deletes }) =>
-    state =>
-      drafted(draft => {
-        roleWrites.replicate(draft, state.roles, changed(upserts, state.roles), deletes)
-        return []
-      })(state),
-  tokens:
-    ({ upserts, deletes }) =>
-    state =>
-      drafted(draft => {
-        const toRemove = new Set(deletes.flatMap(id => globalToken(state, id) ?? []))
-        const conflicting = upserts.filter(token => {
-          const existing = state.tokens.get(token.accessor)
-          const holders = [existing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
-          const others = holders.filter(({ accessor }) => accessor !== token.accessor)
-          for (const holder of others) if (!holder.local) toRemove.add(holder)
-          if (existing?.local === true || others.length > 0) return true
-          if (existing === undefined || differs(existing, token)) putToken(draft, withoutRevisions(token), existing)
-          return false
-        })
-        for (const token of toRemove) removeToken(draft, token)
-        return conflicting.map(({ accessor }) => accessor)
-      })(state),
+  policies: ({ upserts, deletes }) =>
+    drafted((draft, state) => {
+      policyWrites.replicate(draft, state.policies, changed(upserts, state.policies), deletes)
+      return []
+    }),
+  roles: ({ upserts, deletes }) =>
+    drafted((draft, state) => {
+      roleWrites.replicate(draft, state.roles, changed(upserts, state.roles), deletes)
+      return []
+    }),
+  tokens: ({ upserts, deletes }) =>
+    drafted((draft, state) => {
+      const toRemove = new Set(deletes.flatMap(id => globalToken(state, id) ?? []))
+      const conflicting = upserts.filter(token => {
+        const existing = state.tokens.get(token.accessor)
+        const holders = [existing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
+        const others = holders.filter(({ accessor }) => accessor !== token.accessor)
+        for (const holder of others) if (!holder.local) toRemove.add(holder)
+        if (existing?.local === true || others.length > 0) return true
+        if (existing === undefined || differs(existing, token)) putToken(draft, withoutRevisions(token), existing)
+        return false
+      })
+      for (const token of toRemove) removeToken(draft, token)
+      return conflicting.map(({ accessor }) => accessor)
+    }),
 }
 
 /** Returns the objects that are missing or different locally. */
@@ -93,17 +87,18 @@ export interface ReplicationStateUpdate extends Partial<Omit<ReplicationStateDat
 }
 
 /** Stores the replication status so that every server can report it. Each kind of object updates its own index. */
-export const updateReplicationState =
-  (source: string, { copiedTo, ...update }: ReplicationStateUpdate): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const existing = state.aclReplication.get(source)
-      const before = existing ?? initialReplicationState(source)
-      draft.requireUnchanged(aclReplicationKey(source), existing?.modified)
-      const next = { ...before, ...update, copiedTo: { ...before.copiedTo, ...copiedTo } }
-      // The later of the two times tells whether replication works, but the other may come from a clock that was ahead.
-      if (update.lastSuccess !== undefined) next.lastError = Math.min(next.lastError, update.lastSuccess)
-      if (update.lastError !== undefined) next.lastSuccess = Math.min(next.lastSuccess, update.lastError - 1)
-      draft.put(aclReplicationKey(source), encodeReplicationState(next))
-      return true as const
-    })(state)
+export const updateReplicationState = (
+  source: string,
+  { copiedTo, ...update }: ReplicationStateUpdate,
+): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const existing = state.aclReplication.get(source)
+    const before = existing ?? initialReplicationState(source)
+    draft.requireUnchanged(aclReplicationKey(source), existing?.modified)
+    const next = { ...before, ...update, copiedTo: { ...before.copiedTo, ...copiedTo } }
+    // The later of the two times tells whether replication works, but the other may come from a clock that was ahead.
+    if (update.lastSuccess !== undefined) next.lastError = Math.min(next.lastError, update.lastSuccess)
+    if (update.lastError !== undefined) next.lastSuccess = Math.min(next.lastSuccess, update.lastError - 1)
+    draft.put(aclReplicationKey(source), encodeReplicationState(next))
+    return true as const
+  })

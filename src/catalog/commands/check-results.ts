@@ -33,26 +33,25 @@ function currentCheck(draft: CatalogDraft, state: CatalogReads, { node, id, isCu
  * Writes the results of checks that are still current, and returns those that changed a status.
  * @param now Unix milliseconds
  */
-export const putCheckResults =
-  (results: readonly ExternalResult[], now: number): CatalogCommand<readonly ExternalResult[]> =>
-  state =>
-    drafted(draft =>
-      results.filter(result => {
-        const stored = currentCheck(draft, state, result)
-        if (stored === undefined) return false
-        const { status = stored.status, output } = result
-        draft.putCheck({ ...withoutRevisions(stored), status, output, since: now })
-        return status !== stored.status
-      }),
-    )(state)
+export const putCheckResults = (
+  results: readonly ExternalResult[],
+  now: number,
+): CatalogCommand<readonly ExternalResult[]> =>
+  drafted((draft, state) =>
+    results.filter(result => {
+      const stored = currentCheck(draft, state, result)
+      if (stored === undefined) return false
+      const { status = stored.status, output } = result
+      draft.putCheck({ ...withoutRevisions(stored), status, output, since: now })
+      return status !== stored.status
+    }),
+  )
 
 /** Deletes the service of a check that is still current and critical. Returns whether it did. */
-export const reapCriticalService =
-  (check: ExternalCheck): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const stored = currentCheck(draft, state, check)
-      const service = stored?.status === 'critical' ? state.services.get(stored.node, stored.serviceId) : undefined
-      if (service !== undefined) draft.deleteService(service)
-      return service !== undefined
-    })(state)
+export const reapCriticalService = (check: ExternalCheck): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const stored = currentCheck(draft, state, check)
+    const service = stored?.status === 'critical' ? state.services.get(stored.node, stored.serviceId) : undefined
+    if (service !== undefined) draft.deleteService(service)
+    return service !== undefined
+  })

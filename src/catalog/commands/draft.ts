@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { withMaps } from '../../model/catalog/with-maps.js'
 import type { Condition, Revision } from '../../store/index.js'
-import type { CatalogCommand } from '../api.js'
+import type { CatalogCommand, CatalogReads } from '../api.js'
 import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
 import { noValue, withoutRevisions } from '../fields.js'
 import {
@@ -241,11 +241,11 @@ const noTags: readonly string[] = []
  * rejects the command.
  */
 export const drafted =
-  <Result>(fill: (draft: CatalogDraft) => Result): CatalogCommand<Result> =>
+  <Result>(fill: (draft: CatalogDraft, state: CatalogReads) => Result): CatalogCommand<Result> =>
   state => {
     const draft = new CatalogDraft(state)
     try {
-      return draft.plan(fill(draft))
+      return draft.plan(fill(draft, state))
     } catch (error) {
       if (error instanceof MusterError) return { rejection: error }
       throw error

@@ -5,13 +5,10 @@ import { importsKey } from '../keys.js'
 import { drafted } from './draft.js'
 
 /** Replaces the import record if it was last modified at `cas` (0 if there is none). Returns whether it did. */
-export const setImportRecord =
-  (sources: readonly ImportSource[], cas: number): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const modified = state.imports.get()?.modified
-      if ((modified ?? 0) !== cas) return false
-      draft.requireUnchanged(importsKey, modified)
-      draft.put(importsKey, bytes({ sources }))
-      return true
-    })(state)
+export const setImportRecord = (sources: readonly ImportSource[], cas: number): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const modified = state.imports.get()?.modified
+    if ((modified ?? 0) !== cas) return false
+    draft.replace(importsKey, modified, bytes({ sources }))
+    return true
+  })

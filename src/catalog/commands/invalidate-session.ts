@@ -30,8 +30,7 @@ function releaseSessionLocks(draft: KeyDraft, { id, behavior, lockDelay }: Sessi
       draft.delete(kvKey(key))
       draft.delete(lockKey(key))
     } else {
-      draft.requireUnchanged(kvKey(key), entry.modified)
-      draft.put(kvKey(key), encodeKv(entry))
+      draft.replace(kvKey(key), entry.modified, encodeKv(entry))
       releaseLock(draft, key, lock.lockIndex)
     }
     if (delay > 0) draft.put(lockDelayKey(key), noValue, { ttl: delay })
@@ -51,8 +50,7 @@ interface SessionDraft extends KeyDraft {
 export function invalidateSession(draft: SessionDraft, session: Session): void {
   const key = sessionKey(session.id)
   if (draft.deletes(key)) return
-  draft.requireUnchanged(key, session.modified)
-  draft.delete(key)
+  draft.remove(key, session.modified)
   draft.delete(nodeSessionKey(session.node, session.id))
   for (const cleanup of cleanups) cleanup(draft, session)
   draft.updateSessionChecks(session, 'critical')

@@ -14,29 +14,23 @@ import { syncNode, type SyncProgress, type SyncRequest } from './sync-node.js'
  * Sets what is mirrored, and retains the exclusions of a running mirror. A concurrent lock acquisition on any server
  * either commits first or is rejected.
  */
-export const startMirror =
-  ({ address, prefixes, excluded }: MirrorData): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const existing = state.mirror.get()
-      if (existing?.address === address && sameData(existing.prefixes, prefixes)) return true as const
-      draft.requireUnchanged(mirrorKey, existing?.modified)
-      draft.put(mirrorKey, bytes({ address, prefixes, excluded: existing?.excluded ?? excluded }))
-      return true as const
-    })(state)
+export const startMirror = ({ address, prefixes, excluded }: MirrorData): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const existing = state.mirror.get()
+    if (existing?.address === address && sameData(existing.prefixes, prefixes)) return true as const
+    draft.replace(mirrorKey, existing?.modified, bytes({ address, prefixes, excluded: existing?.excluded ?? excluded }))
+    return true as const
+  })
 
 /** Changes the excluded prefixes of a running mirror. */
-export const setMirrorExclusions =
-  (change: (excluded: readonly string[]) => readonly string[]): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const existing = state.mirror.get()
-      if (existing === undefined) return true as const
-      const { modified, ...data } = existing
-      draft.requireUnchanged(mirrorKey, modified)
-      draft.put(mirrorKey, bytes({ ...data, excluded: change(data.excluded) }))
-      return true as const
-    })(state)
+export const setMirrorExclusions = (change: (excluded: readonly string[]) => readonly string[]): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const existing = state.mirror.get()
+    if (existing === undefined) return true as const
+    const { modified, ...data } = existing
+    draft.replace(mirrorKey, modified, bytes({ ...data, excluded: change(data.excluded) }))
+    return true as const
+  })
 
 /** Whether a node belongs to this cluster: it has an agent here or was registered here. */
 export const isLocalNode = (state: CatalogReads, name: string): boolean => {
@@ -54,34 +48,35 @@ export const mirrorNode =
       : syncNode(request)(state)
 
 /** Copies keys and deletes mirrored keys that were removed at the source. Returns the number of writes. */
-export const mirrorKeys =
-  ({ put, remove }: { readonly put: readonly KvData[]; readonly remove: readonly string[] }): CatalogCommand<number> =>
-  state =>
-    drafted(draft => {
-      // A prefix may be excluded concurrently.
-      draft.requireUnchanged(mirrorKey, state.mirror.get()?.modified)
-      for (const data of put.filter(({ key }) => state.mirror.covers(key))) {
-        const existing = state.kv.get(data.key)
-        if (existing !== undefined && sameContent(existing, data) && state.kv.isMirrored(data.key)) continue
-        draft.put(kvKey(data.key), encodeKv(data, true))
-      }
-      for (const key of remove) if (state.kv.isMirrored(key) && state.mirror.covers(key)) draft.delete(kvKey(key))
-      return draft.size
-    })(state)
+export const mirrorKeys = ({
+  put,
+  remove,
+}: {
+  readonly put: readonly KvData[]
+  readonly remove: readonly string[]
+}): CatalogCommand<number> =>
+  drafted((draft, state) => {
+    // A prefix may be excluded concurrently.
+    draft.requireUnchanged(mirrorKey, state.mirror.get()?.modified)
+    for (const data of put.filter(({ key }) => state.mirror.covers(key))) {
+      const existing = state.kv.get(data.key)
+      if (existing !== undefined && sameContent(existing, data) && state.kv.isMirrored(data.key)) continue
+      draft.put(kvKey(data.key), encodeKv(data, true))
+    }
+    for (const key of remove) if (state.kv.isMirrored(key) && state.mirror.covers(key)) draft.delete(kvKey(key))
+    return draft.size
+  })
 
 /** Converts mirrored keys to ordinary keys of this cluster, keeping their values. */
-export const adoptKeys =
-  (keys: readonly string[]): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      for (const key of keys) {
-        const existing = state.kv.get(key)
-        if (existing === undefined || !state.kv.isMirrored(key)) continue
-        draft.requireUnchanged(kvKey(key), existing.modified)
-        draft.put(kvKey(key), encodeKv(existing))
-      }
-      return true as const
-    })(state)
+export const adoptKeys = (keys: readonly string[]): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    for (const key of keys) {
+      const existing = state.kv.get(key)
+      if (existing === undefined || !state.kv.isMirrored(key)) continue
+      draft.replace(kvKey(key), existing.modified, encodeKv(existing))
+    }
+    return true as const
+  })
 
 /**
  * Releases a mirrored node when mirroring stops or the node is gone at the source. Deletes it if it is gone or has an
@@ -98,8 +93,7 @@ export const releaseNode = (node: string, isGone = false): CatalogCommand<boolea
   })
 
 /** Stops mirroring, which allows writes and locks on the mirrored prefixes. */
-export const stopMirror: CatalogCommand<true> = state =>
-  drafted(draft => {
-    if (state.mirror.get() !== undefined) draft.delete(mirrorKey)
-    return true as const
-  })(state)
+export const stopMirror: CatalogCommand<true> = drafted((draft, state) => {
+  if (state.mirror.get() !== undefined) draft.delete(mirrorKey)
+  return true as const
+})

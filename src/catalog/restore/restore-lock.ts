@@ -72,15 +72,12 @@ async function renew(catalog: LockingCatalog, clock: Clock, lease: LeaseId, done
   }
 }
 
-const acquire =
-  (lease: LeaseId, server: string): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      const held = state.restoreLock.get()
-      if (held !== undefined && held.holder !== server) throw restoreBusyError(held.holder)
-      draft.requireUnchanged(restoreLockKey, held?.modified)
-      draft.put(restoreLockKey, encodeLeaseMark({ lease, ttl: lockTtl, holder: server }), { lease })
-    })(state)
+const acquire = (lease: LeaseId, server: string): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    const held = state.restoreLock.get()
+    if (held !== undefined && held.holder !== server) throw restoreBusyError(held.holder)
+    draft.replace(restoreLockKey, held?.modified, encodeLeaseMark({ lease, ttl: lockTtl, holder: server }), { lease })
+  })
 
 function lockOf(catalog: LockingCatalog, lease: LeaseId): RestoreLock {
   const condition = (): Condition => {

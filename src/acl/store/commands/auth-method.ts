@@ -57,21 +57,18 @@ export const setAuthMethod = (request: AuthMethodRequest, instance: string): Cat
  * {@link readAuthMethod}.
  * @param instance distinguishes a new method from deleted ones with the same name
  */
-export const putAuthMethod =
-  (request: AuthMethodRequest, instance: string): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const existing = state.authMethods.get(request.name)
-      const data: AuthMethodData = {
-        ...readAuthMethod(state, request),
-        name: existing?.name ?? request.name,
-        instance: existing?.instance ?? instance,
-      }
-      if (existing !== undefined && sameData(withoutRevisions(existing), data)) return data.name
-      draft.requireUnchanged(aclMethodKey(data.name), existing?.modified)
-      draft.put(aclMethodKey(data.name), encodeAuthMethod(data))
-      return data.name
-    })(state)
+export const putAuthMethod = (request: AuthMethodRequest, instance: string): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const existing = state.authMethods.get(request.name)
+    const data: AuthMethodData = {
+      ...readAuthMethod(state, request),
+      name: existing?.name ?? request.name,
+      instance: existing?.instance ?? instance,
+    }
+    if (existing !== undefined && sameData(withoutRevisions(existing), data)) return data.name
+    draft.replace(aclMethodKey(data.name), existing?.modified, encodeAuthMethod(data))
+    return data.name
+  })
 
 /** {@link removeAuthMethod} for the API. Also rejects a method declared in a config file. */
 export const deleteAuthMethod = (name: string): CatalogCommand<boolean> =>
@@ -81,19 +78,16 @@ export const deleteAuthMethod = (name: string): CatalogCommand<boolean> =>
  * Deletes an auth method, if it exists, with its binding rules and tokens. Tokens beyond `maxTokens` become invalid and
  * are left for the reaper.
  */
-export const removeAuthMethod =
-  (name: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const existing = state.authMethods.get(name)
-      if (existing === undefined) return false
-      draft.requireUnchanged(aclMethodKey(existing.name), existing.modified)
-      draft.delete(aclMethodKey(existing.name))
-      // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
-      draft.requireNoWrites(aclBindingRulesRange)
-      for (const rule of state.bindingRules.all())
-        if (rule.authMethod === existing.name) draft.delete(aclBindingRuleKey(rule.id))
-      const tokens = state.tokens.all().filter(({ login }) => login?.instance === existing.instance)
-      for (const token of tokens.slice(0, maxTokens)) removeToken(draft, token)
-      return true
-    })(state)
+export const removeAuthMethod = (name: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const existing = state.authMethods.get(name)
+    if (existing === undefined) return false
+    draft.remove(aclMethodKey(existing.name), existing.modified)
+    // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
+    draft.requireNoWrites(aclBindingRulesRange)
+    for (const rule of state.bindingRules.all())
+      if (rule.authMethod === existing.name) draft.delete(aclBindingRuleKey(rule.id))
+    const tokens = state.tokens.all().filter(({ login }) => login?.instance === existing.instance)
+    for (const token of tokens.slice(0, maxTokens)) removeToken(draft, token)
+    return true
+  })

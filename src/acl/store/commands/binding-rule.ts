@@ -22,25 +22,24 @@ export interface BindingRuleRequest extends Omit<BindingRuleData, 'bindType'> {
 export type AssertSelector = (selector: string, method: AuthMethod) => void
 
 /** Creates a binding rule and returns its ID. Rejects with ACL_INVALID. */
-export const createBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      putRule(draft, state, request, undefined, assertSelector)
-      return request.id
-    })(state)
+export const createBindingRule = (
+  request: BindingRuleRequest,
+  assertSelector: AssertSelector,
+): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    putRule(draft, state, request, undefined, assertSelector)
+    return request.id
+  })
 
 /**
  * Creates or overwrites a binding rule declared in a config file. Writes only if it differs. Rejects like
  * {@link createBindingRule}.
  */
-export const putBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      putRule(draft, state, request, state.bindingRules.get(request.id), assertSelector)
-      return request.id
-    })(state)
+export const putBindingRule = (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    putRule(draft, state, request, state.bindingRules.get(request.id), assertSelector)
+    return request.id
+  })
 
 /** {@link replaceBindingRule} for the API. Also rejects a rule declared in a config file. */
 export const updateBindingRule = (
@@ -52,33 +51,28 @@ export const updateBindingRule = (
  * Replaces a binding rule, whose auth method cannot change. Writes only if it differs. Rejects with ACL_INVALID and
  * Consul's message.
  */
-const replaceBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      if (!isUuid(request.id)) throw invalidAcl('Binding Rule ID invalid UUID')
-      const existing = state.bindingRules.get(request.id)
-      if (existing === undefined) throw invalidAcl(`cannot find binding rule ${request.id}`)
-      const authMethod = request.authMethod === '' ? existing.authMethod : request.authMethod
-      if (authMethod !== existing.authMethod) throw invalidAcl('the AuthMethod field of an Binding Rule is immutable')
-      putRule(draft, state, { ...request, id: existing.id, authMethod }, existing, assertSelector)
-      return existing.id
-    })(state)
+const replaceBindingRule = (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    if (!isUuid(request.id)) throw invalidAcl('Binding Rule ID invalid UUID')
+    const existing = state.bindingRules.get(request.id)
+    if (existing === undefined) throw invalidAcl(`cannot find binding rule ${request.id}`)
+    const authMethod = request.authMethod === '' ? existing.authMethod : request.authMethod
+    if (authMethod !== existing.authMethod) throw invalidAcl('the AuthMethod field of an Binding Rule is immutable')
+    putRule(draft, state, { ...request, id: existing.id, authMethod }, existing, assertSelector)
+    return existing.id
+  })
 
 /** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
 export const deleteBindingRule = (id: string): CatalogCommand<boolean> =>
   unlessDeclared('binding-rule', id, removeBindingRule(id))
 
-export const removeBindingRule =
-  (id: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const existing = state.bindingRules.get(id)
-      if (existing === undefined) return false
-      draft.requireUnchanged(aclBindingRuleKey(existing.id), existing.modified)
-      draft.delete(aclBindingRuleKey(existing.id))
-      return true
-    })(state)
+export const removeBindingRule = (id: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const existing = state.bindingRules.get(id)
+    if (existing === undefined) return false
+    draft.remove(aclBindingRuleKey(existing.id), existing.modified)
+    return true
+  })
 
 function putRule(
   draft: KeyDraft,
@@ -97,8 +91,7 @@ function putRule(
   if (existing !== undefined && sameData(withoutRevisions(existing), data)) return
   // The bind name was validated against this version of the method.
   draft.requireUnchanged(aclMethodKey(method.name), method.modified)
-  draft.requireUnchanged(aclBindingRuleKey(data.id), existing?.modified)
-  draft.put(aclBindingRuleKey(data.id), encodeBindingRule(data))
+  draft.replace(aclBindingRuleKey(data.id), existing?.modified, encodeBindingRule(data))
 }
 
 function bindTypeOf({ bindType, bindName: name }: BindingRuleRequest): BindingRuleData['bindType'] {

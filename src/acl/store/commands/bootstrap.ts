@@ -18,24 +18,22 @@ import { assertFreeId, putToken, type TokenIds } from './token-writes.js'
  * supplies the reset index from the denial. A wrong index is rejected with ACL_INVALID.
  * @param resetIndex the content of the `acl-bootstrap-reset` file, or undefined if there is none
  */
-export const bootstrapAcl =
-  (ids: TokenIds, now: number, resetIndex?: number): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const bootstrapIndex = state.aclBootstrap.get('done')
-      if (bootstrapIndex !== undefined && resetIndex === undefined)
-        throw permissionDenied(
-          `ACL bootstrap no longer allowed (reset index: ${bootstrapIndex})`,
-          `if the first token is lost, write ${bootstrapIndex} into the file acl-bootstrap-reset in the server's data directory, and try again`,
-        )
-      if (bootstrapIndex !== undefined && resetIndex !== bootstrapIndex)
-        throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${bootstrapIndex})`)
-      // Checked last, so that a repeated bootstrap reports that instead of a secret conflict with the first token.
-      assertFreeId(state, 'SecretID', ids.secret)
-      markBootstrapped(draft, bootstrapIndex)
-      putToken(draft, managementToken(ids, 'Bootstrap Token (Global Management)', now))
-      return ids.accessor
-    })(state)
+export const bootstrapAcl = (ids: TokenIds, now: number, resetIndex?: number): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const bootstrapIndex = state.aclBootstrap.get('done')
+    if (bootstrapIndex !== undefined && resetIndex === undefined)
+      throw permissionDenied(
+        `ACL bootstrap no longer allowed (reset index: ${bootstrapIndex})`,
+        `if the first token is lost, write ${bootstrapIndex} into the file acl-bootstrap-reset in the server's data directory, and try again`,
+      )
+    if (bootstrapIndex !== undefined && resetIndex !== bootstrapIndex)
+      throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${bootstrapIndex})`)
+    // Checked last, so that a repeated bootstrap reports that instead of a secret conflict with the first token.
+    assertFreeId(state, 'SecretID', ids.secret)
+    markBootstrapped(draft, bootstrapIndex)
+    putToken(draft, managementToken(ids, 'Bootstrap Token (Global Management)', now))
+    return ids.accessor
+  })
 
 export interface AclInitOptions {
   /** Unix milliseconds. */
@@ -53,31 +51,28 @@ export interface AclInitOptions {
  * token, and the configured initial management token, which counts as the bootstrap. Returns whether anything was
  * written.
  */
-export const initializeAcls =
-  ({
-    now,
-    initial,
-    onlyToBootstrap = false,
-    consul = consulVersions['1.10'],
-  }: AclInitOptions): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      putBuiltinPolicies(draft, state)
-      if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
-      const mayCreate = !onlyToBootstrap || !state.aclBootstrap.has('done')
-      if (initial !== undefined && mayCreate && lacksInitialToken(state, initial.secret)) {
-        putToken(draft, initialManagementToken(initial, consul, now))
-        if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
-      }
-      return draft.size > 0
-    })(state)
+export const initializeAcls = ({
+  now,
+  initial,
+  onlyToBootstrap = false,
+  consul = consulVersions['1.10'],
+}: AclInitOptions): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    putBuiltinPolicies(draft, state)
+    if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
+    const mayCreate = !onlyToBootstrap || !state.aclBootstrap.has('done')
+    if (initial !== undefined && mayCreate && lacksInitialToken(state, initial.secret)) {
+      putToken(draft, initialManagementToken(initial, consul, now))
+      if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
+    }
+    return draft.size > 0
+  })
 
 /** Adds the built-in policies that a snapshot of an earlier release lacks. Does nothing if it had no ACL objects. */
-export const completeBuiltinPolicies: CatalogCommand<true> = state =>
-  drafted(draft => {
-    if (state.policies.get(managementPolicyId) !== undefined) putBuiltinPolicies(draft, state)
-    return true as const
-  })(state)
+export const completeBuiltinPolicies: CatalogCommand<true> = drafted((draft, state) => {
+  if (state.policies.get(managementPolicyId) !== undefined) putBuiltinPolicies(draft, state)
+  return true as const
+})
 
 function putBuiltinPolicies(draft: KeyDraft, state: CatalogReads): void {
   for (const policy of builtinPolicies) {
@@ -89,15 +84,13 @@ function putBuiltinPolicies(draft: KeyDraft, state: CatalogReads): void {
 }
 
 /** Marks the ACL system as bootstrapped, which prevents another bootstrap. */
-export const closeBootstrap: CatalogCommand<true> = state =>
-  drafted(draft => {
-    if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
-    return true as const
-  })(state)
+export const closeBootstrap: CatalogCommand<true> = drafted((draft, state) => {
+  if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
+  return true as const
+})
 
 function markBootstrapped(draft: KeyDraft, bootstrapIndex: Revision | undefined): void {
-  draft.requireUnchanged(aclBootstrapKey, bootstrapIndex)
-  draft.put(aclBootstrapKey, noValue)
+  draft.replace(aclBootstrapKey, bootstrapIndex, noValue)
 }
 
 const anonymousToken = (now: number): TokenData => ({

@@ -49,37 +49,41 @@ export interface EnrollContext {
  * Spends a use of a join token and creates the machine's tokens, in one transaction. A repeated request succeeds with
  * `isNew` false and changes nothing, since its response may have been lost. Rejects with status 403 and the cause.
  */
-export const enroll =
-  (request: EnrollRequest, context: EnrollContext): CatalogCommand<{ token: JoinToken; isNew: boolean }> =>
-  state =>
-    drafted(draft => {
-      const { node, nodeId, server, hash, datacenter } = request
-      const token = state.joinTokens.named(hash)
-      if (token?.server !== server) throw unknownJoinToken()
-      if (token.ca !== context.ca) throw rotatedJoinToken(token)
-      const existing = state.enrollments.get(node)
-      if (isEnrolled(state, request)) {
-        if (existing?.joinToken !== hash) assertUsable(token, context.now)
-        return { token, isNew: false }
-      }
-      assertAdmitted(state, token, request, context.now)
-      if (existing === undefined && state.enrollments.count >= maxEnrollments)
-        throw new MusterError('ENROLL_LIMIT', `${maxEnrollments} machines are enrolled already`, {
-          status: 403,
-          hint: 'delete the machines that no longer exist with "muster remove"',
-        })
-      deleteTokensOfNode(draft, state, { node, datacenter, isSecondary: context.isSecondary })
-      const tokens = agentTokenKinds.map(kind => createToken(draft, state, kind, { request, token, context }))
-      const { ephemeral } = token
-      if (existing !== undefined) vacateRecord(draft, existing, nodeId)
-      const removal = state.enrollments.get(namelessRemoval(nodeId))
-      if (removal !== undefined) draft.delete(enrollmentKey(removal.node))
-      draft.claimNodeId(nodeId)
-      draft.requireUnchanged(enrollmentKey(node), existing?.modified)
-      draft.put(enrollmentKey(node), encodeEnrollment({ node, nodeId, server, ephemeral, joinToken: hash, tokens }))
-      writeJoinToken(draft, { ...token, used: token.used + 1 }, token)
-      return { token, isNew: true }
-    })(state)
+export const enroll = (
+  request: EnrollRequest,
+  context: EnrollContext,
+): CatalogCommand<{ token: JoinToken; isNew: boolean }> =>
+  drafted((draft, state) => {
+    const { node, nodeId, server, hash, datacenter } = request
+    const token = state.joinTokens.named(hash)
+    if (token?.server !== server) throw unknownJoinToken()
+    if (token.ca !== context.ca) throw rotatedJoinToken(token)
+    const existing = state.enrollments.get(node)
+    if (isEnrolled(state, request)) {
+      if (existing?.joinToken !== hash) assertUsable(token, context.now)
+      return { token, isNew: false }
+    }
+    assertAdmitted(state, token, request, context.now)
+    if (existing === undefined && state.enrollments.count >= maxEnrollments)
+      throw new MusterError('ENROLL_LIMIT', `${maxEnrollments} machines are enrolled already`, {
+        status: 403,
+        hint: 'delete the machines that no longer exist with "muster remove"',
+      })
+    deleteTokensOfNode(draft, state, { node, datacenter, isSecondary: context.isSecondary })
+    const tokens = agentTokenKinds.map(kind => createToken(draft, state, kind, { request, token, context }))
+    const { ephemeral } = token
+    if (existing !== undefined) vacateRecord(draft, existing, nodeId)
+    const removal = state.enrollments.get(namelessRemoval(nodeId))
+    if (removal !== undefined) draft.delete(enrollmentKey(removal.node))
+    draft.claimNodeId(nodeId)
+    draft.replace(
+      enrollmentKey(node),
+      existing?.modified,
+      encodeEnrollment({ node, nodeId, server, ephemeral, joinToken: hash, tokens }),
+    )
+    writeJoinToken(draft, { ...token, used: token.used + 1 }, token)
+    return { token, isNew: true }
+  })
 
 function isEnrolled({ enrollments, tokens }: CatalogReads, { node, nodeId, server, secrets }: EnrollRequest): boolean {
   const enrollment = enrollments.get(node)

@@ -31,36 +31,33 @@ interface Replacement {
  * @param secret the setting, or ''
  * @param replacement absent if the setting must not create a token, as in a secondary datacenter
  */
-export const publishInitialToken =
-  (server: string, secret: string, replacement?: Replacement): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const hash = hashOfSecret(secret)
-      const stored = state.initialTokens.get(server)
-      if (stored?.hash === hash) return true as const
-      const previous = stored?.removed ?? stored?.hash ?? hashOfNoSecret
-      const replaced = new Set(stored?.replaced)
-      const earlier = new Set(stored?.earlier)
-      if (replacement !== undefined && secret !== '' && previous !== hashOfNoSecret && previous !== hash) {
-        const { accessor, consul, now } = replacement
-        // The leader creates only the token of its own setting, and this server may never become the leader.
-        if (lacksInitialToken(state, secret, server))
-          putToken(draft, initialManagementToken({ accessor, secret }, consul, now))
-        const token = state.tokens.all().find(one => hashOfSecret(one.secret) === previous)
-        if (token !== undefined && token.accessor !== anonymousAccessor) replaced.add(token.accessor)
-        earlier.add(previous)
-      }
-      const record = {
-        server,
-        hash,
-        ...(secret === '' && previous !== hashOfNoSecret && { removed: previous }),
-        ...(replaced.size > 0 && { replaced: [...replaced].slice(-maxReplaced) }),
-        ...(earlier.size > 0 && { earlier: [...earlier].slice(-maxReplaced) }),
-      }
-      draft.requireUnchanged(initialTokenKey(server), stored?.modified)
-      draft.put(initialTokenKey(server), encodeInitialToken(record))
-      return true as const
-    })(state)
+export const publishInitialToken = (server: string, secret: string, replacement?: Replacement): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const hash = hashOfSecret(secret)
+    const stored = state.initialTokens.get(server)
+    if (stored?.hash === hash) return true as const
+    const previous = stored?.removed ?? stored?.hash ?? hashOfNoSecret
+    const replaced = new Set(stored?.replaced)
+    const earlier = new Set(stored?.earlier)
+    if (replacement !== undefined && secret !== '' && previous !== hashOfNoSecret && previous !== hash) {
+      const { accessor, consul, now } = replacement
+      // The leader creates only the token of its own setting, and this server may never become the leader.
+      if (lacksInitialToken(state, secret, server))
+        putToken(draft, initialManagementToken({ accessor, secret }, consul, now))
+      const token = state.tokens.all().find(one => hashOfSecret(one.secret) === previous)
+      if (token !== undefined && token.accessor !== anonymousAccessor) replaced.add(token.accessor)
+      earlier.add(previous)
+    }
+    const record = {
+      server,
+      hash,
+      ...(secret === '' && previous !== hashOfNoSecret && { removed: previous }),
+      ...(replaced.size > 0 && { replaced: [...replaced].slice(-maxReplaced) }),
+      ...(earlier.size > 0 && { earlier: [...earlier].slice(-maxReplaced) }),
+    }
+    draft.replace(initialTokenKey(server), stored?.modified, encodeInitialToken(record))
+    return true as const
+  })
 
 /**
  * Returns the tokens of a server's earlier values that must be deleted now. There are none unless the current value
@@ -82,16 +79,14 @@ export function replacedTokens(state: CatalogReads, server: string, secret: stri
 }
 
 /** Deletes the {@link replacedTokens}, and returns their accessor IDs. */
-export const deleteReplacedTokens =
-  (server: string, secret: string): CatalogCommand<readonly string[]> =>
-  state =>
-    drafted(draft => {
-      const tokens = replacedTokens(state, server, secret)
-      const current = state.tokens.withSecret(secret)
-      if (tokens.length === 0 || current === undefined) return []
-      draft.requireUnchanged(aclTokenKey(current.accessor), current.modified)
-      for (const id of serverIds(state))
-        draft.requireUnchanged(initialTokenKey(id), state.initialTokens.get(id)?.modified)
-      for (const token of tokens) removeToken(draft, token)
-      return tokens.map(({ accessor }) => accessor)
-    })(state)
+export const deleteReplacedTokens = (server: string, secret: string): CatalogCommand<readonly string[]> =>
+  drafted((draft, state) => {
+    const tokens = replacedTokens(state, server, secret)
+    const current = state.tokens.withSecret(secret)
+    if (tokens.length === 0 || current === undefined) return []
+    draft.requireUnchanged(aclTokenKey(current.accessor), current.modified)
+    for (const id of serverIds(state))
+      draft.requireUnchanged(initialTokenKey(id), state.initialTokens.get(id)?.modified)
+    for (const token of tokens) removeToken(draft, token)
+    return tokens.map(({ accessor }) => accessor)
+  })

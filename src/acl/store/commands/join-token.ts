@@ -32,39 +32,34 @@ export function joinTokenStatus(token: JoinTokenData, ca: string | undefined, no
  * Creates or replaces a join token, and returns its ID. It retains its count of uses while its secret stays the same.
  * Rejects with JOIN_TOKEN_INVALID or JOIN_TOKEN_LIMIT.
  */
-export const putJoinToken =
-  (request: JoinTokenRequest, now: number): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const error = joinScopeError(request)
-      if (error !== undefined) throw new MusterError('JOIN_TOKEN_INVALID', error, { status: 400 })
-      const existing = state.joinTokens.get(request.id)
-      const twin = state.joinTokens.named(request.hash)
-      if (twin !== undefined && twin !== existing)
-        throw new MusterError('JOIN_TOKEN_INVALID', `the join token ${twin.id} has the same secret`, {
-          status: 400,
-          hint: 'make another with "muster join-token generate"',
-        })
-      if (existing === undefined) makeRoom(draft, state, now)
-      const data = { ...request, used: twin?.used ?? 0, createTime: twin?.createTime ?? afterRemovals(state, now) }
-      if (existing === undefined || !sameData(withoutRevisions(existing), data)) writeJoinToken(draft, data, existing)
-      return request.id
-    })(state)
+export const putJoinToken = (request: JoinTokenRequest, now: number): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const error = joinScopeError(request)
+    if (error !== undefined) throw new MusterError('JOIN_TOKEN_INVALID', error, { status: 400 })
+    const existing = state.joinTokens.get(request.id)
+    const twin = state.joinTokens.named(request.hash)
+    if (twin !== undefined && twin !== existing)
+      throw new MusterError('JOIN_TOKEN_INVALID', `the join token ${twin.id} has the same secret`, {
+        status: 400,
+        hint: 'make another with "muster join-token generate"',
+      })
+    if (existing === undefined) makeRoom(draft, state, now)
+    const data = { ...request, used: twin?.used ?? 0, createTime: twin?.createTime ?? afterRemovals(state, now) }
+    if (existing === undefined || !sameData(withoutRevisions(existing), data)) writeJoinToken(draft, data, existing)
+    return request.id
+  })
 
 export function writeJoinToken(draft: KeyDraft, data: JoinTokenData, existing: JoinToken | undefined): void {
-  draft.requireUnchanged(joinTokenKey(data.id), existing?.modified)
-  draft.put(joinTokenKey(data.id), encodeJoinToken(data))
+  draft.replace(joinTokenKey(data.id), existing?.modified, encodeJoinToken(data))
 }
 
 /** Deletes a join token and returns whether it existed. The machines that it has enrolled are not affected. */
-export const removeJoinToken =
-  (id: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const exists = state.joinTokens.get(id) !== undefined
-      if (exists) draft.delete(joinTokenKey(id))
-      return exists
-    })(state)
+export const removeJoinToken = (id: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const exists = state.joinTokens.get(id) !== undefined
+    if (exists) draft.delete(joinTokenKey(id))
+    return exists
+  })
 
 /** {@link removeJoinToken} for the API. Rejects one that a config file declares. */
 export const revokeJoinToken = (id: string): CatalogCommand<boolean> =>

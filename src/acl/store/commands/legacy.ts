@@ -24,35 +24,38 @@ export interface LegacyTokenRequest {
  * @param accessor the accessor ID to use if the token is new
  * @param parse validates the rules
  */
-export const putLegacyToken =
-  (request: LegacyTokenRequest, accessor: string, now: number, parse = readRules): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const { id, name, rules } = request
-      if (isRootName(id)) throw permissionDenied('Cannot modify root ACL')
-      const type = request.type === '' ? 'client' : request.type
-      if (type !== 'client' && type !== 'management') throw invalidAcl('Invalid ACL Type')
-      const existing = state.tokens.withSecret(id)
-      if (existing !== undefined && !isLegacy(existing))
-        throw invalidAcl('Cannot use legacy endpoint to modify a non-legacy token')
-      assertLegacyRules(rules, parse)
-      const data: TokenData = {
-        accessor: existing?.accessor ?? accessor,
-        secret: id,
-        description: name,
-        policies: type === 'management' ? [managementPolicyId] : [],
-        serviceIdentities: [],
-        nodeIdentities: [],
-        templatedPolicies: [],
-        roles: [],
-        local: false,
-        createTime: existing?.createTime ?? now,
-        type,
-        rules: type === 'management' ? '' : rules,
-      }
-      if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
-      return id
-    })(state)
+export const putLegacyToken = (
+  request: LegacyTokenRequest,
+  accessor: string,
+  now: number,
+  parse = readRules,
+): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const { id, name, rules } = request
+    if (isRootName(id)) throw permissionDenied('Cannot modify root ACL')
+    const type = request.type === '' ? 'client' : request.type
+    if (type !== 'client' && type !== 'management') throw invalidAcl('Invalid ACL Type')
+    const existing = state.tokens.withSecret(id)
+    if (existing !== undefined && !isLegacy(existing))
+      throw invalidAcl('Cannot use legacy endpoint to modify a non-legacy token')
+    assertLegacyRules(rules, parse)
+    const data: TokenData = {
+      accessor: existing?.accessor ?? accessor,
+      secret: id,
+      description: name,
+      policies: type === 'management' ? [managementPolicyId] : [],
+      serviceIdentities: [],
+      nodeIdentities: [],
+      templatedPolicies: [],
+      roles: [],
+      local: false,
+      createTime: existing?.createTime ?? now,
+      type,
+      rules: type === 'management' ? '' : rules,
+    }
+    if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
+    return id
+  })
 
 /**
  * Deletes the token with this secret, if it exists. Rejects the anonymous token (403) and tokens declared in a config
@@ -63,15 +66,13 @@ export const destroyLegacyToken =
   state =>
     unlessDeclared('token', state.tokens.withSecret(id)?.accessor ?? '', destroyToken(id))(state)
 
-const destroyToken =
-  (id: string): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      if (id === anonymousSecret) throw permissionDenied('Cannot delete anonymous token')
-      const existing = state.tokens.withSecret(id)
-      if (existing !== undefined) removeToken(draft, existing)
-      return true as const
-    })(state)
+const destroyToken = (id: string): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    if (id === anonymousSecret) throw permissionDenied('Cannot delete anonymous token')
+    const existing = state.tokens.withSecret(id)
+    if (existing !== undefined) removeToken(draft, existing)
+    return true as const
+  })
 
 function assertLegacyRules(rules: string, parse: typeof readRules): void {
   try {

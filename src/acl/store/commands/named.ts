@@ -31,18 +31,15 @@ export const namedWrites = <Data extends Named>(
   encode: (data: Data) => Uint8Array,
 ): NamedWrites<Data> => ({
   put(draft, data, existing) {
-    draft.requireUnchanged(keyOf(data.id), existing?.modified)
-    draft.put(keyOf(data.id), encode(data))
+    draft.replace(keyOf(data.id), existing?.modified, encode(data))
     const wanted = nameKeyOf(data.name)
     const oldNameKey = existing === undefined ? undefined : nameKeyOf(existing.name)
     if (wanted === oldNameKey) return
-    draft.requireUnchanged(wanted, undefined)
-    draft.put(wanted, Buffer.from(data.id))
+    draft.replace(wanted, undefined, Buffer.from(data.id))
     if (oldNameKey !== undefined) draft.delete(oldNameKey)
   },
   remove(draft, existing) {
-    draft.requireUnchanged(keyOf(existing.id), existing.modified)
-    draft.delete(keyOf(existing.id))
+    draft.remove(keyOf(existing.id), existing.modified)
     draft.delete(nameKeyOf(existing.name))
   },
   replicate(draft, table, wanted, deletes) {
@@ -52,8 +49,7 @@ export const namedWrites = <Data extends Named>(
     const named: Data[] = []
     for (const data of wanted) {
       const existing = table.get(data.id)
-      draft.requireUnchanged(keyOf(data.id), existing?.modified)
-      draft.put(keyOf(data.id), encode(data))
+      draft.replace(keyOf(data.id), existing?.modified, encode(data))
       if (existing !== undefined && nameKeyOf(existing.name) === nameKeyOf(data.name)) continue
       if (existing !== undefined) draft.delete(nameKeyOf(existing.name))
       named.push(data)

@@ -66,47 +66,48 @@ export function vacateRecord(draft: CatalogDraft, record: Enrollment, nodeId: st
  * Deletes a machine's tokens, and records its removal, so that no existing join token enrolls it again.
  * @param memberId '' if it is not a member
  */
-export const revokeMachine =
-  (machine: NodeInDatacenter, memberId: string, now: number): CatalogCommand<ReturnType<typeof deleteTokensOfNode>> =>
-  state =>
-    drafted(draft => {
-      const { node } = machine
-      const existing = state.enrollments.get(node)
-      // The removal must count as later than the join tokens and the enrollment, even if a clock was ahead for those.
-      const ownTokens = (existing?.tokens ?? []).flatMap(accessor => state.tokens.get(accessor) ?? [])
-      const removeTime = [...state.joinTokens.all(), ...ownTokens].reduce(
-        (time, { createTime }) => Math.max(time, createTime),
-        now,
-      )
-      const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
-      if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
-      // If a member has the enrolled ID under another name, only its previous name is being removed.
-      const enrolledId = existing?.nodeId ?? ''
-      const nodeId = memberId || (state.members.get(enrolledId) === undefined ? enrolledId : '')
-      if (existing !== undefined) vacateRecord(draft, existing, nodeId)
-      detachOtherEnrollments(draft, node, nodeId)
-      draft.requireUnchanged(enrollmentKey(node), existing?.modified)
-      draft.put(
-        enrollmentKey(node),
-        encodeEnrollment({
-          node,
-          nodeId,
-          server: false,
-          ephemeral: false,
-          joinToken: existing?.joinToken ?? '',
-          tokens: [],
-          removeTime,
-        }),
-      )
-      return deleteTokensOfNode(draft, state, machine)
-    })(state)
+export const revokeMachine = (
+  machine: NodeInDatacenter,
+  memberId: string,
+  now: number,
+): CatalogCommand<ReturnType<typeof deleteTokensOfNode>> =>
+  drafted((draft, state) => {
+    const { node } = machine
+    const existing = state.enrollments.get(node)
+    // The removal must count as later than the join tokens and the enrollment, even if a clock was ahead for those.
+    const ownTokens = (existing?.tokens ?? []).flatMap(accessor => state.tokens.get(accessor) ?? [])
+    const removeTime = [...state.joinTokens.all(), ...ownTokens].reduce(
+      (time, { createTime }) => Math.max(time, createTime),
+      now,
+    )
+    const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
+    if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
+    // If a member has the enrolled ID under another name, only its previous name is being removed.
+    const enrolledId = existing?.nodeId ?? ''
+    const nodeId = memberId || (state.members.get(enrolledId) === undefined ? enrolledId : '')
+    if (existing !== undefined) vacateRecord(draft, existing, nodeId)
+    detachOtherEnrollments(draft, node, nodeId)
+    draft.replace(
+      enrollmentKey(node),
+      existing?.modified,
+      encodeEnrollment({
+        node,
+        nodeId,
+        server: false,
+        ephemeral: false,
+        joinToken: existing?.joinToken ?? '',
+        tokens: [],
+        removeTime,
+      }),
+    )
+    return deleteTokensOfNode(draft, state, machine)
+  })
 
 /** An enrollment under a previous name must not count as one that was made after the removal. */
 function detachOtherEnrollments(draft: CatalogDraft, node: string, nodeId: string): void {
   for (const other of nodeId === '' ? [] : draft.state.enrollments.allNamed(nodeId)) {
     if (other.removeTime !== undefined || sameName(other.node, node)) continue
-    draft.requireUnchanged(enrollmentKey(other.node), other.modified)
-    draft.put(enrollmentKey(other.node), encodeEnrollment({ ...other, nodeId: '' }))
+    draft.replace(enrollmentKey(other.node), other.modified, encodeEnrollment({ ...other, nodeId: '' }))
   }
 }
 
@@ -116,15 +117,15 @@ const earlier = (a: Enrollment, b: Enrollment): Enrollment => ((a.removeTime ?? 
  * Deletes an enrollment with its tokens, which frees the name, and returns whether it did. Does nothing if the machine
  * has enrolled again or is a member.
  */
-export const forgetEnrollment =
-  ({ node, modified }: Enrollment, where: Omit<NodeInDatacenter, 'node'>): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const enrollment = state.enrollments.get(node)
-      if (enrollment?.modified !== modified || state.members.named(node).length > 0) return false
-      draft.requireUnchanged(enrollmentKey(node), modified)
-      draft.delete(enrollmentKey(node))
-      releaseUnusedId(draft, enrollment)
-      deleteTokensOfNode(draft, state, { ...where, node })
-      return true
-    })(state)
+export const forgetEnrollment = (
+  { node, modified }: Enrollment,
+  where: Omit<NodeInDatacenter, 'node'>,
+): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const enrollment = state.enrollments.get(node)
+    if (enrollment?.modified !== modified || state.members.named(node).length > 0) return false
+    draft.remove(enrollmentKey(node), modified)
+    releaseUnusedId(draft, enrollment)
+    deleteTokensOfNode(draft, state, { ...where, node })
+    return true
+  })

@@ -15,23 +15,20 @@ export interface TokenIds {
 
 /** Writes a token and claims its new IDs, which no other token may have. */
 export function putToken(draft: KeyDraft, data: TokenData, existing?: Token): void {
-  draft.requireUnchanged(aclTokenKey(data.accessor), existing?.modified)
-  draft.put(aclTokenKey(data.accessor), encodeToken(data))
+  draft.replace(aclTokenKey(data.accessor), existing?.modified, encodeToken(data))
   if (existing?.secret === data.secret) return
   const oldClaims = existing === undefined ? [] : claimsOf(existing)
   const newClaims = claimsOf(data)
   for (const key of oldClaims) if (!newClaims.includes(key)) draft.delete(key)
   for (const key of newClaims) {
     if (oldClaims.includes(key)) continue
-    draft.requireUnchanged(key, undefined)
-    draft.put(key, noValue)
+    draft.replace(key, undefined, noValue)
   }
 }
 
 /** Deletes a token, provided it is unmodified, and releases its IDs. */
 export function removeToken(draft: KeyDraft, token: Token): void {
-  draft.requireUnchanged(aclTokenKey(token.accessor), token.modified)
-  draft.delete(aclTokenKey(token.accessor))
+  draft.remove(aclTokenKey(token.accessor), token.modified)
   for (const key of claimsOf(token)) draft.delete(key)
 }
 

@@ -35,26 +35,29 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
  * @param generated IDs to use where the client chose none
  * @param now Unix milliseconds
  */
-export const createToken =
-  (request: TokenRequest, generated: TokenIds, now: number, maxLifetime = Infinity): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      if (request.accessor !== '') assertFreeId(state, 'AccessorID', request.accessor)
-      if (request.secret !== '') assertFreeId(state, 'SecretID', request.secret)
-      const expirationTime = expiryOf(request, now, maxLifetime)
-      if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
-      const data: TokenData = {
-        accessor: request.accessor === '' ? generated.accessor : request.accessor,
-        secret: request.secret === '' ? generated.secret : request.secret,
-        ...contentOf(state, request),
-        ...newBinding(request),
-        local: request.local,
-        createTime: now,
-        ...(expirationTime !== undefined && { expirationTime }),
-      }
-      putToken(draft, data)
-      return data.accessor
-    })(state)
+export const createToken = (
+  request: TokenRequest,
+  generated: TokenIds,
+  now: number,
+  maxLifetime = Infinity,
+): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    if (request.accessor !== '') assertFreeId(state, 'AccessorID', request.accessor)
+    if (request.secret !== '') assertFreeId(state, 'SecretID', request.secret)
+    const expirationTime = expiryOf(request, now, maxLifetime)
+    if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
+    const data: TokenData = {
+      accessor: request.accessor === '' ? generated.accessor : request.accessor,
+      secret: request.secret === '' ? generated.secret : request.secret,
+      ...contentOf(state, request),
+      ...newBinding(request),
+      local: request.local,
+      createTime: now,
+      ...(expirationTime !== undefined && { expirationTime }),
+    }
+    putToken(draft, data)
+    return data.accessor
+  })
 
 /** {@link replaceToken} for the API. Also rejects a token declared in a config file. */
 export const updateToken = (request: TokenRequest, now: number): CatalogCommand<string> =>
@@ -64,49 +67,50 @@ export const updateToken = (request: TokenRequest, now: number): CatalogCommand<
  * Updates a token by accessor ID, keeping its secret, timestamps, auth method and binding. Writes only if it differs.
  * Upgrades a legacy token. Rejects with ACL_INVALID and Consul's message.
  */
-const replaceToken =
-  (request: TokenRequest, now: number): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const problem = uuidError(request.accessor)
-      if (problem !== undefined)
-        throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${problem}`)
-      const existing = state.tokens.get(request.accessor)
-      if (existing === undefined || !isLive(state, existing, now))
-        throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
-      assertImmutableFields(existing, request)
-      const before = withoutRevisions(existing)
-      const after: TokenData = { ...before, ...contentOf(state, request, existing), ...newBinding(request, existing) }
-      // The initial management token has a legacy type, which no read shows.
-      if (isLegacy(before) || !sameData({ ...before, type: '' }, after)) putToken(draft, after, existing)
-      return existing.accessor
-    })(state)
+const replaceToken = (request: TokenRequest, now: number): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const problem = uuidError(request.accessor)
+    if (problem !== undefined)
+      throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${problem}`)
+    const existing = state.tokens.get(request.accessor)
+    if (existing === undefined || !isLive(state, existing, now))
+      throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
+    assertImmutableFields(existing, request)
+    const before = withoutRevisions(existing)
+    const after: TokenData = { ...before, ...contentOf(state, request, existing), ...newBinding(request, existing) }
+    // The initial management token has a legacy type, which no read shows.
+    if (isLegacy(before) || !sameData({ ...before, type: '' }, after)) putToken(draft, after, existing)
+    return existing.accessor
+  })
 
 /**
  * Clones a token, including its expiration time and binding, and returns the new accessor ID. Rejects with
  * ACL_NOT_FOUND (403) if it does not exist, and with ACL_INVALID for login and legacy tokens.
  * @param description '' keeps the original description
  */
-export const cloneToken =
-  (accessor: string, description: string, generated: TokenIds, now: number): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const original = liveToken(state, accessor, now)
-      if (original.login !== undefined) throw invalidAcl('Cannot clone a token created from an auth method')
-      if (isLegacy(original)) throw invalidAcl('Cannot clone a legacy ACL with this endpoint')
-      const { expirationTime: originalExpiry, ...data } = withoutRevisions(original)
-      const expirationTime = expiryOf(originalExpiry === undefined ? {} : { expirationTime: originalExpiry }, now)
-      assertDescription('Token', description)
-      putToken(draft, {
-        ...data,
-        ...generated,
-        description: description === '' ? data.description : description,
-        type: '',
-        createTime: now,
-        ...(expirationTime !== undefined && { expirationTime }),
-      })
-      return generated.accessor
-    })(state)
+export const cloneToken = (
+  accessor: string,
+  description: string,
+  generated: TokenIds,
+  now: number,
+): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const original = liveToken(state, accessor, now)
+    if (original.login !== undefined) throw invalidAcl('Cannot clone a token created from an auth method')
+    if (isLegacy(original)) throw invalidAcl('Cannot clone a legacy ACL with this endpoint')
+    const { expirationTime: originalExpiry, ...data } = withoutRevisions(original)
+    const expirationTime = expiryOf(originalExpiry === undefined ? {} : { expirationTime: originalExpiry }, now)
+    assertDescription('Token', description)
+    putToken(draft, {
+      ...data,
+      ...generated,
+      description: description === '' ? data.description : description,
+      type: '',
+      createTime: now,
+      ...(expirationTime !== undefined && { expirationTime }),
+    })
+    return generated.accessor
+  })
 
 /**
  * Deletes a token and returns whether it existed. Rejects the anonymous token and the caller's own with
@@ -114,8 +118,10 @@ export const cloneToken =
  * @param ownSecret the caller's secret
  */
 export const deleteToken = (accessor: string, ownSecret: string): CatalogCommand<boolean> =>
-  unlessDeclared('token', accessor, state =>
-    drafted(draft => {
+  unlessDeclared(
+    'token',
+    accessor,
+    drafted((draft, state) => {
       if (!isUuid(accessor)) throw invalidAcl('Accessor ID is missing or an invalid UUID')
       if (accessor.toLowerCase() === anonymousAccessor)
         throw invalidAcl('Delete operation not permitted on the anonymous token')
@@ -125,7 +131,7 @@ export const deleteToken = (accessor: string, ownSecret: string): CatalogCommand
         throw invalidAcl("Deletion of the request's authorization token is not permitted")
       removeToken(draft, existing)
       return true
-    })(state),
+    }),
   )
 
 /**
@@ -133,44 +139,38 @@ export const deleteToken = (accessor: string, ownSecret: string): CatalogCommand
  * with ACL_INVALID and Consul's message.
  * @param now Unix milliseconds
  */
-export const putDeclaredToken =
-  (request: TokenRequest, now: number): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      const { secret, local } = request
-      const existing = state.tokens.get(request.accessor)
-      // Earlier releases stored the ID in lowercase.
-      const { accessor } = existing ?? request
-      if (existing === undefined) assertFreeId(state, 'AccessorID', accessor)
-      if (existing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
-      const createTime = existing?.createTime ?? now
-      const data: TokenData = { accessor, secret, ...contentOf(state, request), local, createTime }
-      if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
-      return accessor
-    })(state)
+export const putDeclaredToken = (request: TokenRequest, now: number): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    const { secret, local } = request
+    const existing = state.tokens.get(request.accessor)
+    // Earlier releases stored the ID in lowercase.
+    const { accessor } = existing ?? request
+    if (existing === undefined) assertFreeId(state, 'AccessorID', accessor)
+    if (existing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
+    const createTime = existing?.createTime ?? now
+    const data: TokenData = { accessor, secret, ...contentOf(state, request), local, createTime }
+    if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
+    return accessor
+  })
 
-export const removeDeclaredToken =
-  (accessor: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const existing = state.tokens.get(accessor)
-      if (existing !== undefined) removeToken(draft, existing)
-      return existing !== undefined
-    })(state)
+export const removeDeclaredToken = (accessor: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const existing = state.tokens.get(accessor)
+    if (existing !== undefined) removeToken(draft, existing)
+    return existing !== undefined
+  })
 
 /**
  * Deletes those of the given tokens that are no longer valid, and returns how many.
  * @param now Unix milliseconds
  */
-export const reapTokens =
-  (tokens: readonly Token[], now: number): CatalogCommand<number> =>
-  state =>
-    drafted(draft => {
-      const current = tokens.flatMap(({ accessor }) => state.tokens.get(accessor) ?? [])
-      const invalid = current.filter(token => !isLive(state, token, now))
-      for (const token of invalid) removeToken(draft, token)
-      return invalid.length
-    })(state)
+export const reapTokens = (tokens: readonly Token[], now: number): CatalogCommand<number> =>
+  drafted((draft, state) => {
+    const current = tokens.flatMap(({ accessor }) => state.tokens.get(accessor) ?? [])
+    const invalid = current.filter(token => !isLive(state, token, now))
+    for (const token of invalid) removeToken(draft, token)
+    return invalid.length
+  })
 
 /**
  * Returns the valid token with this accessor ID.

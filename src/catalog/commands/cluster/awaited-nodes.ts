@@ -18,18 +18,15 @@ export function endWait(
 ): boolean {
   const awaited = awaitedNodes.get(id)
   if (awaited === undefined) return false
-  draft.requireUnchanged(awaitedNodeKey(id), awaited.modified)
-  draft.delete(awaitedNodeKey(id))
+  draft.remove(awaitedNodeKey(id), awaited.modified)
   return true
 }
 
 /** Stops waiting for a node and removes it, unless its agent has returned. Returns whether a node was removed. */
-export const removeAwaitedNode =
-  (id: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      // A server of an earlier release accepts the agent's heartbeat without ending the wait.
-      const node = endWait(draft, state, id) && state.members.get(id) === undefined ? draft.nodeWithId(id) : undefined
-      if (node !== undefined) draft.deleteNode(node)
-      return node !== undefined
-    })(state)
+export const removeAwaitedNode = (id: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    // A server of an earlier release accepts the agent's heartbeat without ending the wait.
+    const node = endWait(draft, state, id) && state.members.get(id) === undefined ? draft.nodeWithId(id) : undefined
+    if (node !== undefined) draft.deleteNode(node)
+    return node !== undefined
+  })

@@ -3,11 +3,8 @@ import { clusterIdKey } from '../../keys.js'
 import { drafted } from '../draft.js'
 
 /** Stores the ID of the cluster, unless it has one. */
-export const initializeClusterId =
-  (id: string): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      if (state.clusterId.get() !== undefined) return
-      draft.requireUnchanged(clusterIdKey, undefined)
-      draft.put(clusterIdKey, Buffer.from(id))
-    })(state)
+export const initializeClusterId = (id: string): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    if (state.clusterId.get() !== undefined) return
+    draft.replace(clusterIdKey, undefined, Buffer.from(id))
+  })

@@ -14,19 +14,17 @@ export interface CoordinateUpdate {
  * Writes the coordinates that changed and returns how many. Skips unknown nodes, and the last update for a node wins.
  * Rejects with COORDINATE_INVALID if any coordinate is invalid.
  */
-export const updateCoordinates =
-  (updates: readonly CoordinateUpdate[]): CatalogCommand<number> =>
-  state =>
-    drafted(draft => {
-      for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
-        const problem = invalidCoordinateReason(coordinate)
-        if (problem !== undefined) throw new MusterError('COORDINATE_INVALID', problem)
-        const found = draft.nodeNamed(node)
-        if (found === undefined) continue
-        const existing = state.coordinates.get(found.node)
-        if (existing !== undefined && sameCoordinate(existing.coordinate, coordinate)) continue
-        draft.requireNode(found.node)
-        draft.put(coordinateKey(found.node), encodeCoordinate(found.node, coordinate))
-      }
-      return draft.size
-    })(state)
+export const updateCoordinates = (updates: readonly CoordinateUpdate[]): CatalogCommand<number> =>
+  drafted((draft, state) => {
+    for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
+      const problem = invalidCoordinateReason(coordinate)
+      if (problem !== undefined) throw new MusterError('COORDINATE_INVALID', problem)
+      const found = draft.nodeNamed(node)
+      if (found === undefined) continue
+      const existing = state.coordinates.get(found.node)
+      if (existing !== undefined && sameCoordinate(existing.coordinate, coordinate)) continue
+      draft.requireNode(found.node)
+      draft.put(coordinateKey(found.node), encodeCoordinate(found.node, coordinate))
+    }
+    return draft.size
+  })

@@ -55,35 +55,31 @@ const liveness = {
  * Writes only what differs and returns whether anything did. Rejects with CLUSTER_NAME_TAKEN if a live member has the
  * name, with CLUSTER_ID_TAKEN or CLUSTER_ID_IN_USE, and like {@link upsertNode}.
  */
-export const memberAlive =
-  (arrival: MemberArrival): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const { info, mark, now } = arrival
-      const node = putArrival(draft, state, arrival, 'alive')
-      draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
-      if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
-      if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
-      return draft.size > 0
-    })(state)
+export const memberAlive = (arrival: MemberArrival): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const { info, mark, now } = arrival
+    const node = putArrival(draft, state, arrival, 'alive')
+    draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
+    if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
+    if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
+    return draft.size > 0
+  })
 
 /**
  * Marks a member as failed because its agent has lost the address that it advertises. Otherwise like
  * {@link memberAlive}.
  * @param reapAfter how long it stays listed after its last heartbeat, at most
  */
-export const memberWithoutAddress =
-  (arrival: MemberArrival, reapAfter: Duration): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const { info, now } = arrival
-      const node = putArrival(draft, state, arrival, 'failed')
-      const output = `Agent's machine no longer has the address ${info.address}`
-      draft.putCheck({ ...liveness.critical, output, node, ...(now !== undefined && { since: now }) })
-      if (state.livenessMarkers.get(info.id) !== undefined) draft.delete(aliveKey(info.id))
-      if (state.reapMarks.get(info.id) === undefined) draft.put(reapKey(info.id), noValue, { ttl: reapAfter })
-      return draft.size > 0
-    })(state)
+export const memberWithoutAddress = (arrival: MemberArrival, reapAfter: Duration): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const { info, now } = arrival
+    const node = putArrival(draft, state, arrival, 'failed')
+    const output = `Agent's machine no longer has the address ${info.address}`
+    draft.putCheck({ ...liveness.critical, output, node, ...(now !== undefined && { since: now }) })
+    if (state.livenessMarkers.get(info.id) !== undefined) draft.delete(aliveKey(info.id))
+    if (state.reapMarks.get(info.id) === undefined) draft.put(reapKey(info.id), noValue, { ttl: reapAfter })
+    return draft.size > 0
+  })
 
 /** Writes a member's record, its node and a server's service. Returns the node name. */
 function putArrival(
@@ -142,60 +138,61 @@ const mayOverwrite = (service: Omit<ServiceData, 'node'>, existing: ServiceData 
  * @param reapAfter how long they stay listed
  * @param now Unix milliseconds, recorded as the time of the status change
  */
-export const membersFailed =
-  (ids: readonly string[], reapAfter: Duration, now?: number): CatalogCommand<readonly string[]> =>
-  state =>
-    drafted(draft => {
-      const failed: string[] = []
-      for (const id of ids) {
-        const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
-        if (record === undefined) continue
-        if (record.state !== 'failed') {
-          putMember(draft, record, { ...record, state: 'failed', absence: undefined })
-          draft.put(reapKey(id), noValue, { ttl: reapAfter })
-          failed.push(record.info.name)
-        }
-        const node = nodeOf(draft, record.info)
-        if (node === undefined) continue
-        draft.requireNode(node.node)
-        if (state.checks.get(node.node, serfHealthCheckId)?.status !== 'critical')
-          draft.putCheck({ ...liveness.critical, node: node.node, ...(now !== undefined && { since: now }) })
+export const membersFailed = (
+  ids: readonly string[],
+  reapAfter: Duration,
+  now?: number,
+): CatalogCommand<readonly string[]> =>
+  drafted((draft, state) => {
+    const failed: string[] = []
+    for (const id of ids) {
+      const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
+      if (record === undefined) continue
+      if (record.state !== 'failed') {
+        putMember(draft, record, { ...record, state: 'failed', absence: undefined })
+        draft.put(reapKey(id), noValue, { ttl: reapAfter })
+        failed.push(record.info.name)
       }
-      return failed
-    })(state)
+      const node = nodeOf(draft, record.info)
+      if (node === undefined) continue
+      draft.requireNode(node.node)
+      if (state.checks.get(node.node, serfHealthCheckId)?.status !== 'critical')
+        draft.putCheck({ ...liveness.critical, node: node.node, ...(now !== undefined && { since: now }) })
+    }
+    return failed
+  })
 
 /**
  * Records that members stay alive without heartbeats, and notes this in the output of their liveness checks. Returns
  * the names of those that were not marked before.
  * @param now Unix milliseconds
  */
-export const membersSilent =
-  (ids: readonly string[], now: number): CatalogCommand<readonly string[]> =>
-  state =>
-    drafted(draft =>
-      ids.flatMap(id => {
-        const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
-        if (record?.state !== 'alive' || record.absence?.reason === 'silent') return []
-        putMember(draft, record, { ...record, absence: { reason: 'silent', since: now } })
-        const node = nodeOf(draft, record.info)
-        if (node !== undefined) {
-          draft.requireNode(node.node)
-          draft.putCheck({ ...liveness.silent, node: node.node, since: now })
-        }
-        return record.info.name
-      }),
-    )(state)
+export const membersSilent = (ids: readonly string[], now: number): CatalogCommand<readonly string[]> =>
+  drafted((draft, state) =>
+    ids.flatMap(id => {
+      const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
+      if (record?.state !== 'alive' || record.absence?.reason === 'silent') return []
+      putMember(draft, record, { ...record, absence: { reason: 'silent', since: now } })
+      const node = nodeOf(draft, record.info)
+      if (node !== undefined) {
+        draft.requireNode(node.node)
+        draft.putCheck({ ...liveness.silent, node: node.node, since: now })
+      }
+      return record.info.name
+    }),
+  )
 
 /** Records that a live member stops for a restart. Its next heartbeat ends the absence. */
-export const memberRestarting =
-  (id: string, absence: Extract<Absence, { reason: 'restarting' }>): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      const record = state.members.get(id)
-      if (record?.state !== 'alive') return
-      draft.requireUnchanged(memberKey(id), record.modified)
-      putMember(draft, record, { ...record, absence })
-    })(state)
+export const memberRestarting = (
+  id: string,
+  absence: Extract<Absence, { reason: 'restarting' }>,
+): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    const record = state.members.get(id)
+    if (record?.state !== 'alive') return
+    draft.requireUnchanged(memberKey(id), record.modified)
+    putMember(draft, record, { ...record, absence })
+  })
 
 const isInRestartGrace = ({ members }: CatalogReads, id: string): boolean =>
   members.get(id)?.absence?.reason === 'restarting' && members.absenceLeftMs(id) > 0
@@ -210,85 +207,73 @@ function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string): Mem
 }
 
 /** Writes the alive markers of live members that lost theirs with a lease. */
-export const restoreLivenessMarkers =
-  (ids: readonly string[], mark: LeaseMarkerData): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      for (const id of ids) {
-        if (lapsedMember(draft, state, id)?.state === 'alive')
-          draft.put(aliveKey(id), encodeLeaseMark(mark), { lease: mark.lease })
-      }
-    })(state)
+export const restoreLivenessMarkers = (ids: readonly string[], mark: LeaseMarkerData): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    for (const id of ids) {
+      if (lapsedMember(draft, state, id)?.state === 'alive')
+        draft.put(aliveKey(id), encodeLeaseMark(mark), { lease: mark.lease })
+    }
+  })
 
 /**
  * Deletes the alive markers of members that have been silent too long, unless a marker has been rewritten since.
  * @param marks the last seen revision of each member's marker
  */
-export const expireLivenessMarkers =
-  (marks: ReadonlyMap<string, Revision>): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      for (const [id, modified] of marks) {
-        if (state.livenessMarkers.get(id)?.modified !== modified) continue
-        draft.requireUnchanged(aliveKey(id), modified)
-        draft.delete(aliveKey(id))
-      }
-    })(state)
+export const expireLivenessMarkers = (marks: ReadonlyMap<string, Revision>): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    for (const [id, modified] of marks) {
+      if (state.livenessMarkers.get(id)?.modified !== modified) continue
+      draft.remove(aliveKey(id), modified)
+    }
+  })
 
 /**
  * Removes a member in one transaction: deletes its node with all services, checks and sessions, and its alive marker,
  * and lists it as left. Returns whether anything changed.
  * @param forgetAfter how long it stays listed; undefined removes it immediately
  */
-export const memberLeft =
-  (id: string, forgetAfter: Duration | undefined): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const record = state.members.get(id)
-      if (record === undefined) return false
-      draft.requireUnchanged(memberKey(id), record.modified)
-      const node = nodeOf(draft, record.info)
-      if (node !== undefined) draft.deleteNode(node)
-      if (state.livenessMarkers.get(id) !== undefined) draft.delete(aliveKey(id))
-      if (forgetAfter === undefined) {
-        draft.delete(memberKey(id))
-        if (state.reapMarks.get(id) !== undefined) draft.delete(reapKey(id))
-      } else if (record.state !== 'left') {
-        putMember(draft, record, { ...record, state: 'left', absence: undefined })
-        draft.put(reapKey(id), noValue, { ttl: forgetAfter })
-      }
-      return draft.size > 0
-    })(state)
+export const memberLeft = (id: string, forgetAfter: Duration | undefined): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const record = state.members.get(id)
+    if (record === undefined) return false
+    draft.requireUnchanged(memberKey(id), record.modified)
+    const node = nodeOf(draft, record.info)
+    if (node !== undefined) draft.deleteNode(node)
+    if (state.livenessMarkers.get(id) !== undefined) draft.delete(aliveKey(id))
+    if (forgetAfter === undefined) {
+      draft.delete(memberKey(id))
+      if (state.reapMarks.get(id) !== undefined) draft.delete(reapKey(id))
+    } else if (record.state !== 'left') {
+      putMember(draft, record, { ...record, state: 'left', absence: undefined })
+      draft.put(reapKey(id), noValue, { ttl: forgetAfter })
+    }
+    return draft.size > 0
+  })
 
 /** Removes a failed or left member whose reap time has passed, along with its node. Returns whether it did. */
-export const reapMember =
-  (id: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const record = state.members.get(id)
-      if (
-        record === undefined
-        || record.state === 'alive'
-        || record.state === 'leaving'
-        || state.reapMarks.get(id) !== undefined
-      )
-        return false
-      draft.requireUnchanged(reapKey(id), undefined)
-      draft.requireUnchanged(aliveKey(id), undefined)
-      deleteMember(draft, state, record)
-      return true
-    })(state)
+export const reapMember = (id: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const record = state.members.get(id)
+    if (
+      record === undefined
+      || record.state === 'alive'
+      || record.state === 'leaving'
+      || state.reapMarks.get(id) !== undefined
+    )
+      return false
+    draft.requireUnchanged(reapKey(id), undefined)
+    draft.requireUnchanged(aliveKey(id), undefined)
+    deleteMember(draft, state, record)
+    return true
+  })
 
 /** Makes this server the leader if there is none. Returns whether it did. */
-export const becomeLeader =
-  (mark: LeaseMarkerData): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      if (state.leaderLease.get() !== undefined) return false
-      draft.requireUnchanged(leaderKey, undefined)
-      draft.put(leaderKey, encodeLeaseMark(mark), { lease: mark.lease })
-      return true
-    })(state)
+export const becomeLeader = (mark: LeaseMarkerData): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    if (state.leaderLease.get() !== undefined) return false
+    draft.replace(leaderKey, undefined, encodeLeaseMark(mark), { lease: mark.lease })
+    return true
+  })
 
 function putMember(draft: CatalogDraft, existing: MemberRecord | undefined, data: MemberData): void {
   const fields = ['state', 'info', 'tags', 'probeKey', 'bootId', 'absence'] as const
@@ -303,8 +288,7 @@ function nodeOf(draft: CatalogDraft, info: AgentInfo): Node | undefined {
 }
 
 function deleteMember(draft: CatalogDraft, state: CatalogReads, record: MemberRecord): void {
-  draft.requireUnchanged(memberKey(record.info.id), record.modified)
-  draft.delete(memberKey(record.info.id))
+  draft.remove(memberKey(record.info.id), record.modified)
   if (state.reapMarks.get(record.info.id) !== undefined) draft.delete(reapKey(record.info.id))
   const node = nodeOf(draft, record.info)
   if (node !== undefined) draft.deleteNode(node)

@@ -14,22 +14,20 @@ const output = 'Reported in response to a probe; the agent is not in contact wit
  * sync is newer.
  * @param now Unix milliseconds
  */
-export const applyStatusReport =
-  (id: string, { checks, services }: StatusReport, now: number): CatalogCommand<void> =>
-  state =>
-    drafted(draft => {
-      const node = draft.nodeWithId(id)?.node
-      if (node === undefined || state.livenessMarkers.get(id) !== undefined) return
-      draft.requireUnchanged(aliveKey(id), undefined)
-      draft.requireNode(node)
-      for (const check of checks) putStatus(draft, node, check, now)
-      if (services === undefined) return
-      const checkIds = new Set([serfHealthCheckId, ...checks.map(([checkId]) => checkId)])
-      for (const check of state.checks.ofNode(node)) if (!checkIds.has(check.id)) draft.deleteCheck(check)
-      const serviceIds = new Set(services)
-      for (const service of state.services.ofNode(node))
-        if (!serviceIds.has(service.id) && !isServerService(service)) draft.deleteService(service)
-    })(state)
+export const applyStatusReport = (id: string, { checks, services }: StatusReport, now: number): CatalogCommand<void> =>
+  drafted((draft, state) => {
+    const node = draft.nodeWithId(id)?.node
+    if (node === undefined || state.livenessMarkers.get(id) !== undefined) return
+    draft.requireUnchanged(aliveKey(id), undefined)
+    draft.requireNode(node)
+    for (const check of checks) putStatus(draft, node, check, now)
+    if (services === undefined) return
+    const checkIds = new Set([serfHealthCheckId, ...checks.map(([checkId]) => checkId)])
+    for (const check of state.checks.ofNode(node)) if (!checkIds.has(check.id)) draft.deleteCheck(check)
+    const serviceIds = new Set(services)
+    for (const service of state.services.ofNode(node))
+      if (!serviceIds.has(service.id) && !isServerService(service)) draft.deleteService(service)
+  })
 
 function putStatus(draft: CatalogDraft, node: string, [id, serviceId, status]: ReportedCheck, since: number): void {
   const { checks, services } = draft.state

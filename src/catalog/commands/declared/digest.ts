@@ -6,16 +6,14 @@ import type { DigestData, DigestSection } from '../../tables/digests.js'
 import { drafted } from '../draft.js'
 
 /** Stores a server's digest of a section if it has changed, and then drops those of servers that are gone. */
-export const publishDigest =
-  (section: DigestSection, id: string, digest: string): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      if ((state.digests.get(section, id)?.digest ?? '') === digest) return true as const
-      for (const { server } of state.digests.of(section))
-        if (state.members.get(server) === undefined) draft.delete(digestKey(section, server))
-      draft.put(digestKey(section, id), bytes({ section, server: id.toLowerCase(), digest } satisfies DigestData))
-      return true as const
-    })(state)
+export const publishDigest = (section: DigestSection, id: string, digest: string): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    if ((state.digests.get(section, id)?.digest ?? '') === digest) return true as const
+    for (const { server } of state.digests.of(section))
+      if (state.members.get(server) === undefined) draft.delete(digestKey(section, server))
+    draft.put(digestKey(section, id), bytes({ section, server: id.toLowerCase(), digest } satisfies DigestData))
+    return true as const
+  })
 
 /** Makes a server count as one that has never declared anything in a section. */
 export const withdrawDigest = (section: DeclaredSection, id: string): CatalogCommand<true> =>

@@ -36,8 +36,7 @@ export const putInitialKey = (data: KvData): CatalogCommand<boolean> =>
     putOrigin(draft, 'key', data.key, undefined)
     if (draft.state.kv.get(data.key) !== undefined) return false
     assertKeyNotMirrored(draft.state, data.key)
-    draft.requireUnchanged(kvKey(data.key), undefined)
-    draft.put(kvKey(data.key), encodeKv(data))
+    draft.replace(kvKey(data.key), undefined, encodeKv(data))
     return true
   })
 

@@ -21,30 +21,28 @@ export interface DeclaredNodeData {
  * Makes a node and its contents equal a declaration, and retains the results of its checks. Returns whether anything
  * but the origin changed. Rejects with CATALOG_NODE_NAME_TAKEN if the node belongs to something else.
  */
-export const putDeclaredNode =
-  (declared: DeclaredNodeData, origin: OriginData): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const { node: data, services, checks } = declared
-      assertUnclaimed(draft, state, data)
-      const node = upsertNode(draft, data)
-      for (const service of services) draft.putService(service)
-      for (const check of checks) {
-        const stored = state.checks.get(node, check.id)
-        const { status, output } = stored ?? { ...check, status: initialStatus(state, declared, check) }
-        draft.requireUnchanged(checkKey(node, check.id), stored?.modified)
-        draft.putCheck({ ...check, status, output })
-      }
-      const serviceIds = new Set(services.map(({ id }) => id))
-      const checkIds = new Set(checks.map(({ id }) => id))
-      for (const service of state.services.ofNode(node))
-        if (!serviceIds.has(service.id)) draft.deleteService(service, () => false)
-      for (const check of state.checks.ofNode(node)) if (!checkIds.has(check.id)) draft.deleteCheck(check)
-      const isChanged = draft.size > 0
-      putOrigin(draft, 'node', node.toLowerCase(), origin)
-      draft.requireUnchanged(nodeKey(node), draft.nodeNamed(node)?.modified)
-      return isChanged
-    })(state)
+export const putDeclaredNode = (declared: DeclaredNodeData, origin: OriginData): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const { node: data, services, checks } = declared
+    assertUnclaimed(draft, state, data)
+    const node = upsertNode(draft, data)
+    for (const service of services) draft.putService(service)
+    for (const check of checks) {
+      const stored = state.checks.get(node, check.id)
+      const { status, output } = stored ?? { ...check, status: initialStatus(state, declared, check) }
+      draft.requireUnchanged(checkKey(node, check.id), stored?.modified)
+      draft.putCheck({ ...check, status, output })
+    }
+    const serviceIds = new Set(services.map(({ id }) => id))
+    const checkIds = new Set(checks.map(({ id }) => id))
+    for (const service of state.services.ofNode(node))
+      if (!serviceIds.has(service.id)) draft.deleteService(service, () => false)
+    for (const check of state.checks.ofNode(node)) if (!checkIds.has(check.id)) draft.deleteCheck(check)
+    const isChanged = draft.size > 0
+    putOrigin(draft, 'node', node.toLowerCase(), origin)
+    draft.requireUnchanged(nodeKey(node), draft.nodeNamed(node)?.modified)
+    return isChanged
+  })
 
 /**
  * A polled check that is added to existing instances leaves their status as it is until its first result, which the

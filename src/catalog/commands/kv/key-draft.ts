@@ -27,6 +27,11 @@ export type DraftReads = Pick<CatalogReads, 'revision' | 'unreadableKeys'>
  */
 const maxUnchangedConditions = 100
 
+interface Expiry {
+  readonly ttl?: Duration
+  readonly lease?: LeaseId
+}
+
 /** Builds a transaction key by key: the writes, and the conditions that protect what the plan relied on. */
 export class KeyDraft {
   readonly state: DraftReads
@@ -47,12 +52,24 @@ export class KeyDraft {
   }
 
   /** Writes a key. With `ttl` it is deleted that long after the commit, and with `lease` when the lease ends. */
-  put(key: string, value: Uint8Array, expiry: { readonly ttl?: Duration; readonly lease?: LeaseId } = {}): void {
+  put(key: string, value: Uint8Array, expiry: Expiry = {}): void {
     this.writes.add({ kind: 'put', key, value, ...expiry })
   }
 
   delete(key: string): void {
     this.writes.add({ kind: 'delete', key })
+  }
+
+  /** Writes a key, provided that it is unmodified, or absent if `modified` is undefined. */
+  replace(key: string, modified: Revision | undefined, value: Uint8Array, expiry?: Expiry): void {
+    this.requireUnchanged(key, modified)
+    this.put(key, value, expiry)
+  }
+
+  /** Deletes a key, provided that it is unmodified. */
+  remove(key: string, modified: Revision): void {
+    this.requireUnchanged(key, modified)
+    this.delete(key)
   }
 
   /** Deletes all keys in a range, including any added before the commit. `keys` lists the known ones. */

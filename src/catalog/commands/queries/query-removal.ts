@@ -8,8 +8,7 @@ export const reservedNameKey = (query: Pick<QueryData, 'name' | 'template'>): st
 
 /** Deletes a prepared query, provided it is unmodified, and releases its name. */
 export function removeQuery(draft: KeyDraft, query: PreparedQuery): void {
-  draft.requireUnchanged(queryKey(query.id), query.modified)
-  draft.delete(queryKey(query.id))
+  draft.remove(queryKey(query.id), query.modified)
   const nameKey = reservedNameKey(query)
   if (nameKey !== undefined) draft.delete(nameKey)
 }

@@ -72,74 +72,64 @@ function assertTemplate(data: QueryData): void {
 const invalid = (message: string): MusterError => invalidQuery(`Invalid prepared query: ${message}`)
 
 /** Creates a prepared query and returns its ID. Rejects with a QUERY_ code and Consul's message. */
-export const createQuery =
-  (data: QueryData): CatalogCommand<string> =>
-  state =>
-    drafted(draft => {
-      assertQuery(data)
-      draft.requireUnchanged(queryKey(data.id), undefined)
-      putQuery(draft, state, data, undefined)
-      return data.id
-    })(state)
+export const createQuery = (data: QueryData): CatalogCommand<string> =>
+  drafted((draft, state) => {
+    assertQuery(data)
+    draft.requireUnchanged(queryKey(data.id), undefined)
+    putQuery(draft, state, data, undefined)
+    return data.id
+  })
 
 /**
  * Replaces a prepared query. Writes only if it differs. Rejects like {@link createQuery}, and also if the query does
  * not exist.
  */
-export const updateQuery =
-  (data: QueryData): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const current = existing(state, data.id)
-      assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
-      assertQuery(data)
-      draft.requireUnchanged(queryKey(current.id), current.modified)
-      putQuery(draft, state, { ...data, id: current.id }, current)
-      return true as const
-    })(state)
+export const updateQuery = (data: QueryData): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const current = existing(state, data.id)
+    assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
+    assertQuery(data)
+    draft.requireUnchanged(queryKey(current.id), current.modified)
+    putQuery(draft, state, { ...data, id: current.id }, current)
+    return true as const
+  })
 
 /** Deletes a prepared query. Rejects if it does not exist. */
-export const deleteQuery =
-  (id: string): CatalogCommand<true> =>
-  state =>
-    drafted(draft => {
-      const current = existing(state, id)
-      assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
-      removeQuery(draft, current)
-      return true as const
-    })(state)
+export const deleteQuery = (id: string): CatalogCommand<true> =>
+  drafted((draft, state) => {
+    const current = existing(state, id)
+    assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
+    removeQuery(draft, current)
+    return true as const
+  })
 
 /**
  * Writes a declared query. Returns whether the query itself changed. Rejects with QUERY_NAME_TAKEN if another query has
  * the name: clients may know that one by its ID.
  */
-export const putDeclaredQuery =
-  (data: QueryData, origin: OriginData): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const current = state.queries.get(data.id)
-      const holder = holderOfName(state, data)
-      if (holder !== undefined && holder.id !== data.id)
-        throw new MusterError('QUERY_NAME_TAKEN', 'a query with this name was created through the API', {
-          hint: 'delete the existing query, or rename the query in the file',
-        })
-      assertQuery(data)
-      draft.requireUnchanged(queryKey(data.id), current?.modified)
-      putOrigin(draft, 'query', data.id, origin)
-      putQuery(draft, state, data, current)
-      return current === undefined || !sameQuery(current, data)
-    })(state)
+export const putDeclaredQuery = (data: QueryData, origin: OriginData): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const current = state.queries.get(data.id)
+    const holder = holderOfName(state, data)
+    if (holder !== undefined && holder.id !== data.id)
+      throw new MusterError('QUERY_NAME_TAKEN', 'a query with this name was created through the API', {
+        hint: 'delete the existing query, or rename the query in the file',
+      })
+    assertQuery(data)
+    draft.requireUnchanged(queryKey(data.id), current?.modified)
+    putOrigin(draft, 'query', data.id, origin)
+    putQuery(draft, state, data, current)
+    return current === undefined || !sameQuery(current, data)
+  })
 
 /** Deletes a query if config files own it. Returns whether it did. */
-export const deleteDeclaredQuery =
-  (id: string): CatalogCommand<boolean> =>
-  state =>
-    drafted(draft => {
-      const current = state.origins.get('query', id) && state.queries.get(id)
-      putOrigin(draft, 'query', id, undefined)
-      if (current !== undefined) removeQuery(draft, current)
-      return current !== undefined
-    })(state)
+export const deleteDeclaredQuery = (id: string): CatalogCommand<boolean> =>
+  drafted((draft, state) => {
+    const current = state.origins.get('query', id) && state.queries.get(id)
+    putOrigin(draft, 'query', id, undefined)
+    if (current !== undefined) removeQuery(draft, current)
+    return current !== undefined
+  })
 
 const holderOfName = ({ queries }: CatalogReads, data: QueryData): PreparedQuery | undefined =>
   data.name !== '' ? queries.named(data.name) : isTemplate(data) ? queries.templateFor('') : undefined
@@ -186,8 +176,7 @@ function claimName(
   }
   if (newNameKey === oldNameKey) return
   if (newNameKey !== undefined) {
-    draft.requireUnchanged(newNameKey, undefined)
-    draft.put(newNameKey, Buffer.from(data.id))
+    draft.replace(newNameKey, undefined, Buffer.from(data.id))
   }
   if (oldNameKey !== undefined) draft.delete(oldNameKey)
 }
