@@ -1,10 +1,10 @@
 import { MusterError } from '../lib/errors.js'
-import { number } from '../lib/data/field-values.js'
+import { number } from '../lib/json/lenient.js'
 import { isObject, type Fields } from '../lib/data/plain-data.js'
 import type { FieldTable } from '../model/catalog/field-table.js'
 import { revision, type StoreEntry } from '../store/index.js'
 
-export { list, number, text, stringMap } from '../lib/data/field-values.js'
+export { list, number, text, stringMap } from '../lib/json/lenient.js'
 
 /*
  * Store values are the JSON of the `Data` types. Revisions come from the store entry and are never part of the value.

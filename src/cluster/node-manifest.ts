@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { CatalogReads } from '../catalog/index.js'
-import { text } from '../lib/data/field-values.js'
+import { text } from '../lib/json/lenient.js'
 import { fieldsOf, objectsOf } from '../lib/data/plain-data.js'
 import { object, orElse } from '../lib/json/decoders.js'
 import { errorCode, MusterError } from '../lib/errors.js'

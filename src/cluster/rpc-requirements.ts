@@ -1,6 +1,6 @@
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { RpcRequirements } from './rpc/index.js'
-import { text } from '../lib/data/field-values.js'
+import { text } from '../lib/json/lenient.js'
 
 /*
  * Common access requirements, passed to `RpcServer.handle`. `from` restricts callers by TLS identity, `requires` is the

@@ -1,4 +1,4 @@
-import { text } from '../lib/data/field-values.js'
+import { text } from '../lib/json/lenient.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { ConfigContent } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'

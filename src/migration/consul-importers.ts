@@ -14,7 +14,7 @@ import {
 } from '../catalog/index.js'
 import { anonymousAccessor } from '../model/acl/access.js'
 import { milliseconds } from '../lib/time/duration.js'
-import { number, text } from '../lib/data/field-values.js'
+import { number, text } from '../lib/json/lenient.js'
 import { fieldsOf, type Fields } from '../lib/data/plain-data.js'
 import { sameName } from '../lib/text/same-name.js'
 import { assertSelector } from '../acl/auth/index.js'

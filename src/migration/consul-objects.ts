@@ -12,7 +12,7 @@ import {
 import { authMethodFromApi, identitiesFromApi, type AuthMethodRequest } from '../acl/store/index.js'
 import type { AutopilotConfiguration } from '../model/catalog/autopilot.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
-import { list, number, text } from '../lib/data/field-values.js'
+import { list, number, text } from '../lib/json/lenient.js'
 import { objectsOf, fieldsOf, isObject, type Fields } from '../lib/data/plain-data.js'
 import { revision } from '../store/index.js'
 import { checkFields } from '../model/catalog/check-fields.js'

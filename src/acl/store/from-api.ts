@@ -1,5 +1,5 @@
 import type { Grants } from '../../catalog/index.js'
-import { list, text } from '../../lib/data/field-values.js'
+import { list, text } from '../../lib/json/lenient.js'
 import { fieldsOf, objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { AuthMethodRequest } from './commands/auth-method.js'

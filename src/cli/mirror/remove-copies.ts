@@ -1,5 +1,5 @@
 import { deleteNodeOperation, exporterOf, livenessCheckId } from '../../migration/index.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { boolFlag, flagIsSet, flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'

@@ -1,4 +1,4 @@
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { fieldsOf, objectsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { failedDatacentersIn } from '../../model/catalog/failover-warning.js'

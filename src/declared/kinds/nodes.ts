@@ -7,7 +7,7 @@ import {
   type Topic,
 } from '../../catalog/index.js'
 import { fileAndLine, type CheckDefinition, type DeclaredObject, type NodeDefinition } from '../../config/index.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
 import { digestOf, hashOf } from '../digest.js'

@@ -2,7 +2,7 @@
 // `?leader` overrides Consul's `discovery_max_stale`, under which a response could lack the change that is looked for.
 
 import { createHash } from 'node:crypto'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { fieldsOf, objectsOf, tryParseObject, without, type Fields } from '../../lib/data/plain-data.js'
 import { mapArrayItems } from '../../lib/json/array-items.js'
 import {

@@ -1,4 +1,4 @@
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { fieldsOf, objectsOf, type Fields } from '../../lib/data/plain-data.js'
 
 /** The node metadata that has the ID of the exporting cluster. Consul stores it, so it is a data format. */

@@ -1,5 +1,5 @@
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { noNodesError, putToConsul, queryConsul, rowsOf, type ConsulApi } from '../mirror/consul-client.js'
 import type { ExportInput } from './plan.js'

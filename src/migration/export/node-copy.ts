@@ -1,7 +1,7 @@
 // What the export writes of a node. Both clusters' nodes are reduced to this form, so that they can be compared.
 
 import type { CatalogReads, Node } from '../../catalog/index.js'
-import { list, number, stringMap, text } from '../../lib/data/field-values.js'
+import { list, number, stringMap, text } from '../../lib/json/lenient.js'
 import { fieldsOf, objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import type { CheckJson, NodeDetailsJson, ServiceJson } from '../../model/api/catalog.js'
 import type { Unchecked } from '../../model/api/common.js'

@@ -5,7 +5,7 @@ import { serfHealthCheckId } from '../../model/catalog/health.js'
 import type { Machine, Machines } from './machines.js'
 import { exporterOf, isExportedCopy, livenessCheckId } from './mark.js'
 import { statusOf, type NodeCopy } from './node-copy.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 
 export interface ConsulNode {
   /** As Consul lists it. */

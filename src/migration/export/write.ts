@@ -1,5 +1,5 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
-import { number, text } from '../../lib/data/field-values.js'
+import { number, text } from '../../lib/json/lenient.js'
 import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { nodeKeyOf } from '../cache/requests.js'

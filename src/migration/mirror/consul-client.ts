@@ -1,7 +1,7 @@
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { number, text } from '../../lib/data/field-values.js'
+import { number, text } from '../../lib/json/lenient.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { objectsOf, tryParseObject, type Fields } from '../../lib/data/plain-data.js'
 import { requestUrl } from '../../lib/http/request-url.js'

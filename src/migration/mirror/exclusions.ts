@@ -1,5 +1,5 @@
 import { setMirrorExclusions } from '../../catalog/index.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { MusterError } from '../../lib/errors.js'
 import { count } from '../../lib/text/count.js'
 import { keysPath, queryConsul, rowsOf } from './consul-client.js'

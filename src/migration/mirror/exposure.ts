@@ -1,6 +1,6 @@
 import type { AclAuthorizer } from '../../model/acl/access.js'
 import type { CatalogReads } from '../../catalog/index.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { objectsOf } from '../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { isExportedCopy } from '../export/mark.js'

@@ -1,6 +1,6 @@
 import { mirrorKeys, type Catalog, type KvData, type KvEntry } from '../../catalog/index.js'
 import { readUint64 } from '../../lib/data/big-numbers.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import type { ConsulApi } from './consul-client.js'
 import { filterExisting, unlistedKey, type RoundResult } from './unlisted.js'

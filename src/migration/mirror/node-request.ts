@@ -1,5 +1,5 @@
 import { completeCheck, completeService, type CatalogReads, type SyncRequest } from '../../catalog/index.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'

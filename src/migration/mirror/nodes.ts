@@ -1,7 +1,7 @@
 import { isLocalNode, mirrorNode, releaseNode, type Catalog } from '../../catalog/index.js'
 import { runInSlices, visiting, nextSlice } from '../../lib/async/in-slices.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
-import { text } from '../../lib/data/field-values.js'
+import { text } from '../../lib/json/lenient.js'
 import { objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { hours } from '../../lib/time/duration.js'

@@ -1,4 +1,4 @@
-import { list, number, stringMap, text } from '../../lib/data/field-values.js'
+import { list, number, stringMap, text } from '../../lib/json/lenient.js'
 import { mapValues } from '../../lib/data/map-values.js'
 import { fieldsOf, isObject, isStringArray, objectsOf } from '../../lib/data/plain-data.js'
 import { capitalized } from '../../lib/text/capitalized.js'

@@ -1,6 +1,6 @@
 // Reads the instances of a name through this agent's own API, so that ACLs, datacenters and caches apply as usual.
 import type { InternalResponse } from '../../../cluster/rpc/index.js'
-import { text } from '../../../lib/data/field-values.js'
+import { text } from '../../../lib/json/lenient.js'
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { SizedCache } from '../../../lib/data/sized-cache.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -3,7 +3,7 @@
 import { successful } from '../../../api-client/response.js'
 import type { AgentClient } from '../../../api-client/types.js'
 import { isExportedCopy } from '../../index.js'
-import { text } from '../../../lib/data/field-values.js'
+import { text } from '../../../lib/json/lenient.js'
 import { grouped } from '../../../lib/data/grouped.js'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { unexpected } from '../../../api-client/response.js'
 import type { AgentClient } from '../../../api-client/types.js'
-import { text } from '../../../lib/data/field-values.js'
+import { text } from '../../../lib/json/lenient.js'
 import { objectsOf, sameData, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { ImportRecordJson } from '../../../model/api/operator.js'

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { AgentClient } from '../../../api-client/types.js'
-import { text } from '../../../lib/data/field-values.js'
+import { text } from '../../../lib/json/lenient.js'
 import { objectsOf, tryParseObject } from '../../../lib/data/plain-data.js'
 import { isManagement } from '../acl.js'
 

@@ -1,4 +1,4 @@
-import { isObject } from './plain-data.js'
+import { isObject } from '../data/plain-data.js'
 
 /*
  * Lenient readers for fields of external data. A value of the wrong type is treated as missing.
