@@ -61,9 +61,11 @@ export interface DnsSources {
   readonly catalog: CatalogReads
   /** Returns the view of another datacenter by lowercase name; undefined if it is unknown. */
   readonly remote?: (datacenter: string) => CatalogReads | undefined
+  /** If absent, everything is visible. */
   readonly access?: DnsAccess
+  /** Resolves `<name>.query`. If absent, no prepared queries exist. */
   readonly queries?: PreparedQueries
-  /** Absent if the catalogs are complete. */
+  /** For partial catalogs: a client agent's, and those of other datacenters. Absent if all are complete. */
   readonly views?: DnsViews
   readonly fallback?: FallbackEntries
 }
@@ -91,6 +93,9 @@ export interface ExternalName {
 
 export const externalKey = ({ name, type }: ExternalName): string => `${type} ${name.toLowerCase()}`
 
+/** Resolves a host name inside the zone; returns undefined for a name outside it. */
+type ZoneResolver = (context: DnsLookupContext, name: string, type: number, depth: number) => AnswerSet | undefined
+
 /** Maximum cache lifetime in ms of an answer built from views, so that views in use are accessed and not evicted. */
 const viewAnswerMaxAgeMs = 30_000
 
@@ -114,12 +119,8 @@ export class DnsLookupContext {
   readonly maxAnswers: number
   readonly #client: QueryClient
   readonly #fetched: FetchedData
-  readonly resolveInZone: (
-    context: DnsLookupContext,
-    name: string,
-    type: number,
-    depth: number,
-  ) => AnswerSet | undefined
+  readonly resolveInZone: ZoneResolver
+
   readonly topics = new Set<Topic>()
   /** How long the answer may be cached, in milliseconds. */
   maxAge = Number.POSITIVE_INFINITY
@@ -141,8 +142,7 @@ export class DnsLookupContext {
     random: () => number,
     { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
     fetched: FetchedData,
-    /** Resolves a host name inside the zone; returns undefined for a name outside it. */
-    resolveInZone: (context: DnsLookupContext, name: string, type: number, depth: number) => AnswerSet | undefined,
+    resolveInZone: ZoneResolver,
   ) {
     this.#sources = sources
     this.profile = profile

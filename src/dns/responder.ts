@@ -33,13 +33,17 @@ export interface Freshness {
 
 export interface ResponderDeps {
   readonly sources: DnsSources
-  /** Whether the agent may answer from its state. Called for every query, so it must be cheap. */
+  /**
+   * Whether the agent may answer from its state. Until then, names in the zone get SERVFAIL. Called for every query, so
+   * it must be cheap.
+   */
   readonly ready: () => boolean
   readonly freshness?: Freshness
   readonly recursors: Recursors
   readonly counts: DnsCounters
   readonly log: Logger
   readonly clock: Clock
+  /** Returns a number in [0, 1), for shuffling answers. */
   readonly random: () => number
 }
 

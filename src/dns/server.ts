@@ -1,5 +1,3 @@
-import type { CatalogReads } from '../catalog/index.js'
-import type { Clock } from '../lib/async/clock.js'
 import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 import { isWildcard } from '../lib/net/listen.js'
 import { listenErrorHint } from '../lib/net/listen-hint.js'
@@ -7,10 +5,10 @@ import { assignedAddresses, type Settings } from '../config/index.js'
 import type { Problem } from '../lib/problem.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { DnsCounters, type DnsMetrics } from './counters.js'
-import type { DnsAccess, DnsViews, FallbackEntries, PreparedQueries } from './lookup-context.js'
+import type { DnsSources } from './lookup-context.js'
 import type { CriticalInstances } from './records/records.js'
 import { Recursors } from './recursors.js'
-import { Responder, type Freshness, type Transport } from './responder.js'
+import { Responder, type ResponderDeps, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
 import type { Destination, InstanceReads } from '../model/catalog/destinations.js'
 import { destinationsOf } from './destinations.js'
@@ -18,72 +16,16 @@ import { traceName, type NameTrace } from './trace.js'
 import { WildcardUdpListener } from './udp-wildcard.js'
 import { UdpListener } from './udp.js'
 
-export interface DnsServerDeps {
+export interface DnsServerDeps
+  extends DnsSources, Pick<ResponderDeps, 'ready' | 'freshness' | 'log' | 'clock' | 'random'> {
   readonly settings: Settings
-  readonly catalog: CatalogReads
-  /**
-   * Whether the agent may answer from its state. Until then, names in the zone get SERVFAIL. Called for every query.
-   */
-  readonly ready: () => boolean
-  readonly log: Logger
   readonly metrics: DnsMetrics
-  readonly clock: Clock
-  /** Returns a number in [0, 1), for shuffling answers. */
-  readonly random: () => number
-  /** Resolves `<name>.query`. If absent, no prepared queries exist. */
-  readonly queries?: PreparedQueries
-  /** Returns another datacenter's catalog by lowercase name. If absent, there are no other datacenters. */
-  readonly remote?: (datacenter: string) => CatalogReads | undefined
-  /** For partial catalogs: a client agent's, and those of other datacenters. If absent, all catalogs are complete. */
-  readonly views?: DnsViews
-  /** A client agent's own entries, used during an outage. */
-  readonly fallback?: FallbackEntries
-  /** ACL filter for answers. If absent, everything is visible. */
-  readonly access?: DnsAccess
-  /** For `allow_stale` and `max_stale`. If absent, the catalog is never stale. */
-  readonly freshness?: Freshness
 }
 
 /** An address served over both UDP and TCP. */
 export interface DnsAddress {
   readonly address: string
   readonly port: number
-}
-
-export interface DnsServer {
-  /**
-   * Binds every address in `addresses.dns` to `ports.dns`, for both UDP and TCP. Port 0 picks a port that is free on
-   * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
-   * @param skipped addresses not to bind
-   */
-  start(skipped?: ReadonlySet<string>): Promise<void>
-  /** Binds one more address after `start`. Rejects with DNS_LISTEN. */
-  listen(address: string): Promise<void>
-  /** The bound addresses; empty before `start`. */
-  readonly addresses: readonly DnsAddress[]
-  /** The addresses that a wildcard includes, but on which UDP is not served. */
-  problems(): readonly Problem[]
-  /** The number of queries received since the start. */
-  readonly totalQueries: number
-  /** Applies new settings immediately, except for the addresses and port. */
-  update(settings: Settings): void
-  /** Forgets the cached answers, after a change that advances no index. */
-  clearCache(): void
-  /** Answers a query from within this process; undefined if it gets no response. */
-  answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
-  /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
-  trace(name: string): Promise<NameTrace>
-  /** Ranks the instances that `reads` returns for a name, by the current settings. */
-  destinationsOf(name: string, reads: InstanceReads): Promise<readonly Destination[]>
-  /** The unhealthy instances of each recent answer that relies on `dns_config.serve_critical` and still holds. */
-  criticalAnswers(): readonly CriticalInstances[]
-  /** Stops answering and releases the sockets. */
-  close(): Promise<void>
-}
-
-/** Creates a DNS server. Call `start` to begin listening. */
-export function createDnsServer(deps: DnsServerDeps): DnsServer {
-  return new Listeners(deps)
 }
 
 interface DnsListener {
@@ -95,8 +37,10 @@ interface DnsListener {
 /** Maximum attempts to find a port that is free for UDP and TCP on every address. */
 const maxAttempts = 20
 
-class Listeners implements DnsServer {
+/** Call `start` to begin listening. */
+export class DnsServer {
   readonly #deps: DnsServerDeps
+  /** The bound addresses; empty before `start`. */
   addresses: readonly DnsAddress[] = []
   #listeners: readonly DnsListener[] = []
   readonly #counts: DnsCounters
@@ -106,36 +50,33 @@ class Listeners implements DnsServer {
   constructor(deps: DnsServerDeps) {
     this.#deps = deps
 
-    const { settings, catalog, remote, access, queries, views, fallback, freshness, ready, clock, random } = deps
+    const { settings, clock, random } = deps
     this.#log = deps.log.child('dns')
     this.#counts = new DnsCounters(deps.metrics, clock)
     this.#responder = new Responder(settings, {
-      sources: {
-        catalog,
-        ...(remote && { remote }),
-        ...(access && { access }),
-        ...(queries && { queries }),
-        ...(views && { views }),
-        ...(fallback && { fallback }),
-      },
-      ...(freshness && { freshness }),
+      ...deps,
+      sources: deps,
       recursors: new Recursors({ log: this.#log, clock, random }),
       counts: this.#counts,
       log: this.#log,
-      ready,
-      clock,
-      random,
     })
   }
 
+  /** The number of queries received since the start. */
   get totalQueries(): number {
     return this.#counts.totalQueries
   }
 
+  /** The addresses that a wildcard includes, but on which UDP is not served. */
   problems(): readonly Problem[] {
     return this.#listeners.flatMap(({ problems = [] }) => problems)
   }
 
+  /**
+   * Binds every address in `addresses.dns` to `ports.dns`, for both UDP and TCP. Port 0 picks a port that is free on
+   * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
+   * @param skipped addresses not to bind
+   */
   async start(skipped: ReadonlySet<string> = new Set()): Promise<void> {
     const { addresses, ports } = this.#deps.settings
     if (ports.dns < 0 || addresses.dns.length === 0) return
@@ -143,6 +84,7 @@ class Listeners implements DnsServer {
     this.#counts.start()
   }
 
+  /** Binds one more address after `start`. Rejects with DNS_LISTEN. */
   listen(address: string): Promise<void> {
     return this.#add([address])
   }
@@ -165,31 +107,38 @@ class Listeners implements DnsServer {
     this.addresses = [...this.addresses, ...addresses.map(address => ({ address, port }))]
   }
 
+  /** Answers a query from within this process; undefined if it gets no response. */
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer> {
     return this.#responder.respond(packet, transport, client, true)
   }
 
+  /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
   trace(name: string): Promise<NameTrace> {
     const isTokenInvalid = (): boolean => this.#deps.access?.isTokenInvalid === true
     return traceName({ responder: this.#responder, isTokenInvalid }, name)
   }
 
+  /** Ranks the instances that `reads` returns for a name, by the current settings. */
   destinationsOf(name: string, reads: InstanceReads): Promise<readonly Destination[]> {
     return destinationsOf(this.#responder.profile, name, reads)
   }
 
+  /** The unhealthy instances of each recent answer that relies on `dns_config.serve_critical` and still holds. */
   criticalAnswers(): readonly CriticalInstances[] {
     return this.#responder.criticalAnswers.inUse()
   }
 
+  /** Applies new settings immediately, except for the addresses and port. */
   update(settings: Settings): void {
     this.#responder.update(settings)
   }
 
+  /** Forgets the cached answers, after a change that advances no index. */
   clearCache(): void {
     this.#responder.clearCache()
   }
 
+  /** Stops answering and releases the sockets. */
   async close(): Promise<void> {
     const listeners = this.#listeners
     this.#listeners = []

@@ -26,13 +26,13 @@ const defaultLimits: TcpLimits = { connections: 1024, idle: 10_000, pending: 64,
 export class TcpListener {
   readonly #server: Server
   readonly #sockets: Set<Socket>
-  readonly address: string
+
   readonly port: number
 
-  private constructor(server: Server, sockets: Set<Socket>, address: string, port: number) {
+  private constructor(server: Server, sockets: Set<Socket>, port: number) {
     this.#server = server
     this.#sockets = sockets
-    this.address = address
+
     this.port = port
   }
 
@@ -62,7 +62,7 @@ export class TcpListener {
     containExceptions(server, reason => {
       log.warn('DNS socket error', { address, port, reason })
     })
-    return new TcpListener(server, sockets, address, (server.address() as AddressInfo).port)
+    return new TcpListener(server, sockets, (server.address() as AddressInfo).port)
   }
 
   close(): Promise<void> {

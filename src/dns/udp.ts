@@ -10,12 +10,12 @@ const receiveBuffer = 4 * 1024 * 1024
 
 export class UdpListener {
   readonly #socket: Socket
-  readonly address: string
+
   readonly port: number
 
-  private constructor(socket: Socket, address: string, port: number) {
+  private constructor(socket: Socket, port: number) {
     this.#socket = socket
-    this.address = address
+
     this.port = port
   }
 
@@ -44,7 +44,7 @@ export class UdpListener {
         })
         growReceiveBuffer(socket, log)
         serve(socket, responder)
-        resolve(new UdpListener(socket, address, socket.address().port))
+        resolve(new UdpListener(socket, socket.address().port))
       })
     })
   }

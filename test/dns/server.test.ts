@@ -5,7 +5,7 @@ import packet from 'dns-packet'
 import t from 'tap'
 import { aclNotFound, type RegisterRequest } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
-import { createDnsServer } from '../../src/dns/index.js'
+import { DnsServer } from '../../src/dns/index.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { dig } from '../support/dig.js'
@@ -283,7 +283,7 @@ void t.test('DNS port 0 binds the same free port on every address, for UDP and T
 void t.test('if its port is in use, the DNS server fails to start with a hint and leaves nothing bound', async t => {
   const first = await startDns(t)
   const make = (port: number, address = '127.0.0.1') =>
-    createDnsServer({
+    new DnsServer({
       settings: dnsSettings({
         addresses: { dns: ['127.0.0.3', address], http: [], https: [] },
         ports: { ...dnsSettings().ports, dns: port },

@@ -4,7 +4,7 @@ import { Catalog, register, type Instance } from '../../src/catalog/index.js'
 import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { ViewHub, Views } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
-import { createDnsServer, type DnsServerDeps } from '../../src/dns/index.js'
+import { DnsServer, type DnsServerDeps } from '../../src/dns/index.js'
 import { slowClock } from '../support/scaled-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { testSelector } from '../support/selector.js'
@@ -35,7 +35,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   const seen = await Catalog.open({ store: views.store, clock: systemClock })
   const log = new RecordingLog()
   const metrics = new RecordingMetrics()
-  const dns = createDnsServer({
+  const dns = new DnsServer({
     settings: dnsSettings({}),
     catalog: seen,
     ready: () => true,

@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
 import { Catalog, register, type RegisterRequest } from '../../../src/catalog/index.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
-import { createDnsServer, type DnsServer, type DnsServerDeps } from '../../../src/dns/index.js'
+import { DnsServer, type DnsServerDeps } from '../../../src/dns/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
@@ -51,7 +51,7 @@ export async function startDns(
   const log = new RecordingLog()
   const metrics = new RecordingMetrics()
   const catalog = await openCatalog(t, entries)
-  const server = createDnsServer({
+  const server = new DnsServer({
     settings: dnsSettings(settings),
     catalog,
     log,

@@ -2,7 +2,7 @@ import type { Test } from 'tap'
 import { preparedQueries, type Catalog } from '../../../src/catalog/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
-import { createDnsServer, DnsPermissions, queryResultFilter, type DnsDenialListener } from '../../../src/dns/index.js'
+import { DnsServer, DnsPermissions, queryResultFilter, type DnsDenialListener } from '../../../src/dns/index.js'
 import { dnsSettings } from '../../dns/support/settings.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
@@ -22,7 +22,7 @@ export async function startDnsOf(
     now: () => Date.now(),
   })
   const random = newRandom()
-  const server = createDnsServer({
+  const server = new DnsServer({
     settings: dnsSettings(),
     catalog,
     access: new DnsPermissions({ permissions, token, onDenied }),

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { createQuery, preparedQueries } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
-import { createDnsServer } from '../../../src/dns/index.js'
+import { DnsServer } from '../../../src/dns/index.js'
 import { queryData, queryId } from '../../catalog/queries/samples.js'
 import { queryDns } from '../../dns/support/dns-client.js'
 import { openCatalog } from '../../dns/support/fixture.js'
@@ -52,7 +52,7 @@ void t.test('stored prepared queries resolve over DNS', async t => {
   ]
   for (const query of queries) await catalog.execute(createQuery(query))
   const log = new RecordingLog()
-  const server = createDnsServer({
+  const server = new DnsServer({
     settings: dnsSettings({ dns: { serviceTtl: ttls({ web: 5 }) } }),
     catalog,
     ready: () => true,
