@@ -10,44 +10,25 @@ interface ValueHeader {
   readonly start: number
 }
 
+type Layout = readonly [ValueHeader['kind'], bytes: number]
+
+const family = (kind: ValueHeader['kind'], ...widths: readonly number[]): readonly Layout[] =>
+  widths.map(bytes => [kind, bytes])
+
 /** For codes 0xc0 to 0xdf, the number of bytes that follow: the value itself or its length field. */
-const layouts: readonly (readonly [ValueHeader['kind'], bytes: number] | undefined)[] = [
-  ...([['scalar', 0], undefined, ['scalar', 0], ['scalar', 0], ['raw', 1], ['raw', 2], ['raw', 4]] as const),
-  ...([
-    ['extension', 1],
-    ['extension', 2],
-    ['extension', 4],
-    ['scalar', 4],
-    ['scalar', 8],
-  ] as const),
-  ...([
-    ['scalar', 1],
-    ['scalar', 2],
-    ['scalar', 4],
-    ['scalar', 8],
-  ] as const),
-  ...([
-    ['scalar', 1],
-    ['scalar', 2],
-    ['scalar', 4],
-    ['scalar', 8],
-  ] as const),
-  ...([
-    ['scalar', 2],
-    ['scalar', 3],
-    ['scalar', 5],
-    ['scalar', 9],
-    ['scalar', 17],
-  ] as const),
-  ...([
-    ['raw', 1],
-    ['raw', 2],
-    ['raw', 4],
-    ['list', 2],
-    ['list', 4],
-    ['map', 2],
-    ['map', 4],
-  ] as const),
+const layouts: readonly (Layout | undefined)[] = [
+  ...family('scalar', 0), // nil
+  undefined,
+  ...family('scalar', 0, 0), // false, true
+  ...family('raw', 1, 2, 4), // bin
+  ...family('extension', 1, 2, 4),
+  ...family('scalar', 4, 8), // float
+  ...family('scalar', 1, 2, 4, 8), // uint
+  ...family('scalar', 1, 2, 4, 8), // int
+  ...family('scalar', 2, 3, 5, 9, 17), // fixext
+  ...family('raw', 1, 2, 4), // str
+  ...family('list', 2, 4),
+  ...family('map', 2, 4),
 ]
 
 /**
