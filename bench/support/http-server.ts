@@ -3,7 +3,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Catalog, register } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
-import { createHttpServer } from '../../src/http/index.js'
+import { HttpServer } from '../../src/http/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { FakeAgentApi } from '../../test/http/support/fake-agent.js'
 import { TestLogHub } from '../../test/http/support/log-hub.js'
@@ -37,7 +37,7 @@ for (let i = 0; i < 2000; i++) {
   )
 }
 const settings = settingsWith()
-const server = createHttpServer({
+const server = new HttpServer({
   stopAgent: () => Promise.resolve(undefined),
   enroll: () => Promise.resolve(false),
   settings,

@@ -1,5 +1,5 @@
 import { lookup, type DnsServer } from '../dns/index.js'
-import { createHttpServer, type HttpServer, type HttpServerOptions } from '../http/index.js'
+import { HttpServer, type HttpServerOptions } from '../http/index.js'
 import type { EnrollingRole } from './roles/enrolling-role.js'
 import { type RoleDeps, hasOwnCatalog } from './roles/role.js'
 import { openWebUi } from './web-ui-files.js'
@@ -31,7 +31,7 @@ export function openHttp(deps: RoleDeps, role: EnrollingRole, components: HttpCo
       clock,
       log,
     })
-  return createHttpServer({
+  return new HttpServer({
     settings,
     logs,
     metrics,

@@ -6,10 +6,10 @@ import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
 import type {
   CatalogReads,
-  RegistrationReads,
   CatalogWrites,
   Instance,
   Node,
+  RegistrationReads,
   RemoteDatacenters,
 } from '../catalog/index.js'
 import type { TokenPermissions, PermissionWatch } from '../acl/store/index.js'
@@ -52,7 +52,7 @@ export interface AclEndpointDeps {
   readonly downPolicy: string
 }
 
-export interface DnsLookupResult {
+interface DnsLookupResult {
   /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly code: string
   /** The answer section in zone file notation; `ttl` is in seconds. */
@@ -65,7 +65,7 @@ export interface DnsLookupResult {
 }
 
 /** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
-export type DnsLookup = (name: string, type: string) => Promise<DnsLookupResult>
+type DnsLookup = (name: string, type: string) => Promise<DnsLookupResult>
 
 /** What DNS answers for a name, and from which entries; `NameTrace` in dns/trace.ts describes the fields. */
 export interface DnsTrace extends Readonly<
@@ -132,52 +132,34 @@ export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filter
   readonly catalog: RegistrationReads
 }
 
-/** Dependencies of the route handlers. Call `settings` on each use, since a reload may change them. */
-export interface RouteDeps {
-  readonly settings: () => Settings
+/** What the rest of the agent provides to the route handlers. */
+export interface AgentFacilities {
   readonly agent: AgentApi
   readonly catalog: CatalogReads & CatalogWrites
   readonly membership: Membership
   /** Undefined if ACLs are disabled. */
-  readonly acl: AclEndpointDeps | undefined
-  readonly callers: Callers
-  readonly permissions: PermissionWatch
-  readonly revocations: Revocations
+  readonly acl?: AclEndpointDeps | undefined
   /** Undefined if coordinates are not measured. */
-  readonly coordinates: ServerCoordinates | undefined
+  readonly coordinates?: ServerCoordinates | undefined
   /** Failover targets for prepared queries; undefined if there are no other datacenters. */
-  readonly datacenters: RemoteDatacenters | undefined
-  /** Operates on the keyrings of all agents; undefined if RPCs are plaintext. */
-  readonly keyrings: KeyringOperator | undefined
-  readonly events: EventLog
+  readonly datacenters?: RemoteDatacenters | undefined
+  /** Operates on the keyrings of all agents; undefined if RPCs are plaintext or keyring requests are forwarded. */
+  readonly keyrings?: KeyringOperator | undefined
   readonly logs: LogHub
-  readonly log: Logger
   readonly metrics: Metrics
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
-  readonly reads: HttpReads
-  readonly filterWork: FilterWork
-  readonly queueMemory: QueueMemory
-  readonly fragmentsFor: FragmentsFor
-  /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
-  readonly lastContact: () => number
-  /** Reports whether writes would succeed and whether member statuses are reliable. */
-  readonly readiness: ReadinessSource
-  readonly forwarding: Forwarding
-  readonly unread: UnreadResponses
-  /** Handles an in-process request with the same routes and rules as any other. Rejects when `signal` is aborted. */
-  readonly dispatch: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
   /** Undefined if DNS is disabled. */
-  readonly lookupDns: DnsLookup | undefined
+  readonly lookupDns?: DnsLookup | undefined
+  /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   readonly destinationsOf?: ((name: string, reads: InstanceReads) => Promise<readonly Destination[]>) | undefined
   /** Does what SIGTERM does, or for a restart what SIGUSR2 does. Resolves with why no server was notified, if so. */
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
   /** The LAN cluster port that the agent has bound. 0 if it has none, for example because another process holds it. */
   readonly clusterPort?: number | undefined
-  /** The `-http-addr` for commands on this machine; undefined if the API does not listen. */
-  readonly localAddress: () => string | undefined
+
   /** Enrolls the agent with a join token, and resolves with whether it will restart. */
   readonly enroll: (token: string, addresses: readonly string[]) => Promise<boolean>
   /** Undefined on a client agent. */
@@ -197,7 +179,31 @@ export interface RouteDeps {
     | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** Undefined if the web UI is disabled. */
-  readonly webUi: WebUi | undefined
+  readonly webUi?: WebUi | undefined
+}
+
+/** Dependencies of the route handlers. Call `settings` on each use, since a reload may change them. */
+export interface RouteDeps extends AgentFacilities {
+  readonly settings: () => Settings
+  readonly callers: Callers
+  readonly permissions: PermissionWatch
+  readonly revocations: Revocations
+  readonly events: EventLog
+  readonly log: Logger
+  readonly reads: HttpReads
+  readonly filterWork: FilterWork
+  readonly queueMemory: QueueMemory
+  readonly fragmentsFor: FragmentsFor
+  /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
+  readonly lastContact: () => number
+  /** Reports whether writes would succeed and whether member statuses are reliable. */
+  readonly readiness: ReadinessSource
+  readonly forwarding: Forwarding
+  readonly unread: UnreadResponses
+  /** Handles an in-process request with the same routes and rules as any other. Rejects when `signal` is aborted. */
+  readonly dispatch: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
+  /** The `-http-addr` for commands on this machine; undefined if the API does not listen. */
+  readonly localAddress: () => string | undefined
   /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal
   /** Resolves once the server accepts no more connections. A request in progress can still respond. */

@@ -1,6 +1,6 @@
-export { createHttpServer } from './server/server.js'
+export { HttpServer } from './server/server.js'
 export { localApiAddress } from './server/listeners.js'
-export type { HttpServer, HttpServerOptions } from './server/types.js'
+export type { HttpServerOptions } from './server/types.js'
 export type { Forwarding } from './middleware/forwarding.js'
 export type { WebUi, WebUiFile } from './web-ui.js'
 export { ConfigFilter, diagnosticPermissions } from './access/config-filter.js'

@@ -3,7 +3,7 @@ import t from 'tap'
 import { gunzipSync } from 'node:zlib'
 import type { Topic } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
-import { createHttpServer } from '../../src/http/index.js'
+import { HttpServer } from '../../src/http/index.js'
 import { acceptsGzip, PreparedBody } from '../../src/http/response/prepared-body.js'
 import { RequestQuery } from '../../src/http/request/query.js'
 import { contentKey } from '../../src/http/reads/reads.js'
@@ -176,7 +176,7 @@ void t.test('a cached HTTP response always equals a freshly built response', asy
       const cached = await Promise.all(paths.map(async path => (await caching.get(path)).body))
       const again = await Promise.all(paths.map(async path => (await caching.get(path)).body))
       // A new server has cached nothing, not even fragments of responses.
-      const newcomer = createHttpServer({
+      const newcomer = new HttpServer({
         ...caching,
         stopAgent: () => Promise.resolve(undefined),
         enroll: () => Promise.resolve(false),

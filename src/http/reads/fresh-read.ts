@@ -5,7 +5,7 @@ import type { RouteDeps } from '../deps.js'
 import type { JsonList } from '../response/body-serializer.js'
 import { builtJson } from './reads.js'
 import { cacheHeaders } from './cache-headers.js'
-import { readOptions } from './read-options.js'
+import { readOptionsOf } from './read-options.js'
 import type { ApiRequest } from '../route.js'
 
 /** The members of a JSON object, and related response headers. */
@@ -26,10 +26,7 @@ export async function freshRead(
   build: () => FreshBody | Promise<FreshBody>,
   topic?: Topic,
 ): Promise<ApiResponse> {
-  const options = readOptions(request.query, request.header('cache-control'), settings(), {
-    path: request.path,
-    age: lastContact(),
-  })
+  const options = readOptionsOf({ settings, lastContact }, request)
   const { consistency, cached } = options
   if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
   if (topic !== undefined && options.index > 0) await reads.block(request, topic, options)

@@ -1,9 +1,10 @@
 import { remainingWaitMs, waitedParameter } from '../../cluster/rpc/index.js'
 import { maxUint64 } from '../../lib/data/big-numbers.js'
 import { parseDuration } from '../../lib/time/duration.js'
-import { MusterError } from '../../lib/errors.js'
 import type { Settings } from '../../config/index.js'
 import type { RequestQuery } from '../request/query.js'
+import type { ApiRequest } from '../route.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 /** The consistency, blocking and caching options of a read. */
 export interface HttpReadOptions {
@@ -14,8 +15,6 @@ export interface HttpReadOptions {
   readonly wait: number
   readonly cached: boolean
 }
-
-const invalidParameter = (message: string): MusterError => new MusterError('HTTP_PARAMETER', message, { status: 400 })
 
 /**
  * The request path and the staleness of local state. `age` is milliseconds since the last leader contact, 0 while there
@@ -44,8 +43,8 @@ export function readOptions(
   const cached = query.has('cached')
   const maxStale = maxStaleOf(query)
   if ((query.has('stale') || maxStale > 0) && consistent)
-    throw invalidParameter('Cannot specify ?stale with ?consistent, conflicting semantics.')
-  if (cached && consistent) throw invalidParameter('Cannot specify ?cached with ?consistent, conflicting semantics.')
+    throw badParameter('Cannot specify ?stale with ?consistent, conflicting semantics.')
+  if (cached && consistent) throw badParameter('Cannot specify ?cached with ?consistent, conflicting semantics.')
   if (cached && cacheControl !== undefined) checkCacheControl(cacheControl)
   return {
     consistency: consistent ? 'consistent' : mayBeStale(query, maxStale, settings, view) ? 'stale' : 'leader',
@@ -54,6 +53,12 @@ export function readOptions(
     cached,
   }
 }
+
+/** {@link readOptions} for a read of this agent's own catalog. */
+export const readOptionsOf = (
+  { settings, lastContact }: { readonly settings: () => QuerySettings; readonly lastContact: () => number },
+  { query, header, path }: ApiRequest,
+): HttpReadOptions => readOptions(query, header('cache-control'), settings(), { path, age: lastContact() })
 
 const waitedMsOf = (query: RequestQuery): number => Math.max(0, Number(query.first(waitedParameter)) || 0)
 
@@ -64,7 +69,7 @@ const waitedMsOf = (query: RequestQuery): number => Math.max(0, Number(query.fir
 export function maxStaleOf(query: RequestQuery): number {
   const text = query.first('max_stale')
   const maxStale = text === '' ? 0 : parseDuration(text)
-  if (maxStale === undefined) throw invalidParameter(`Invalid max_stale value "${text}"`)
+  if (maxStale === undefined) throw badParameter(`Invalid max_stale value "${text}"`)
   return maxStale
 }
 
@@ -90,7 +95,7 @@ function mayBeStale(
  */
 export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'>): number {
   const wait = text === '' ? settings.defaultQueryTime : parseDuration(text)
-  if (wait === undefined) throw invalidParameter('Invalid wait time')
+  if (wait === undefined) throw badParameter('Invalid wait time')
   return Math.min(wait > 0 ? wait : settings.defaultQueryTime, settings.maxQueryTime)
 }
 
@@ -101,7 +106,7 @@ export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTim
 export function readExactIndex(text: string): bigint {
   if (text === '') return 0n
   const index = /^\d{1,20}$/.test(text) ? BigInt(text) : undefined
-  if (index === undefined || index > maxUint64) throw invalidParameter('Invalid index')
+  if (index === undefined || index > maxUint64) throw badParameter('Invalid index')
   return index
 }
 
@@ -127,6 +132,6 @@ const cacheParts = (header: string): readonly string[] =>
 function checkCacheControl(header: string): void {
   for (const part of cacheParts(header)) {
     const seconds = /^(?:max-age|stale-if-error)=(.*)$/.exec(part)?.[1]
-    if (seconds !== undefined && !/^\d{1,9}$/.test(seconds)) throw invalidParameter('Invalid Cache-Control header.')
+    if (seconds !== undefined && !/^\d{1,9}$/.test(seconds)) throw badParameter('Invalid Cache-Control header.')
   }
 }

@@ -16,7 +16,7 @@ import type { Work } from '../../lib/async/in-slices.js'
 import type { RequestQuery } from '../request/query.js'
 import { cacheHeaders } from './cache-headers.js'
 import { indexToWaitFor } from './catch-up.js'
-import { readOptions, type HttpReadOptions } from './read-options.js'
+import { readOptionsOf, type HttpReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
 import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
 import { WatcherPacing } from './watcher-pacing.js'
@@ -111,12 +111,9 @@ export class HttpReads {
    * @throws MusterError 400 for invalid parameters, and whatever `read.build` throws
    */
   async respond(request: ApiRequest, read: ReadSpec): Promise<ApiResponse> {
-    const { catalog, settings, alwaysCurrent, lastContact, view } = this.#deps
+    const { catalog, alwaysCurrent, lastContact, view } = this.#deps
     read.authorize?.(request.caller)
-    const options = readOptions(request.query, request.header('cache-control'), settings(), {
-      path: request.path,
-      age: lastContact(),
-    })
+    const options = readOptionsOf(this.#deps, request)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     const blocks = options.index > 0 && (await this.#waitForChange(request, read, options))
@@ -153,9 +150,8 @@ export class HttpReads {
     topic: Topic,
     build: (caller: Caller) => ResponseContent,
   ): Promise<ApiResponse> {
-    const { catalog, settings, alwaysCurrent, lastContact } = this.#deps
-    const view = { path: request.path, age: lastContact() }
-    const options = readOptions(request.query, request.header('cache-control'), settings(), view)
+    const { catalog, alwaysCurrent } = this.#deps
+    const options = readOptionsOf(this.#deps, request)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     const caller = options.index > 0 ? await this.block(request, topic, options) : request.caller

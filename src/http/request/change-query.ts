@@ -1,7 +1,8 @@
-import { MusterError } from '../../lib/errors.js'
+import type { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { parseAge, parseInstant } from '../../lib/time/parse-time.js'
 import { isOfWholeNode, type ChangeEntry } from '../../model/changes.js'
+import { badParameter } from './bad-parameter.js'
 import type { RequestQuery } from './query.js'
 
 const defaultLimit = 100
@@ -95,7 +96,4 @@ function readTime(name: string, text: string, now: number): number | undefined {
 }
 
 const invalid = (name: string, found: string, expected: string): MusterError =>
-  new MusterError('HTTP_PARAMETER', `Invalid value for ${name}: ${JSON.stringify(found)}`, {
-    status: 400,
-    hint: `it must be ${expected}`,
-  })
+  badParameter(`Invalid value for ${name}: ${JSON.stringify(found)}`, `it must be ${expected}`)

@@ -1,5 +1,5 @@
-import { MusterError } from '../../lib/errors.js'
 import { isAllowedInPath } from '../../lib/text/printable.js'
+import { badParameter } from './bad-parameter.js'
 import { unprintablePath } from './request-path.js'
 
 /**
@@ -11,8 +11,8 @@ export function entryId(rest: string, entries: { has(id: string): boolean; keys(
   if (entries.has(rest)) return rest
   const found = rest.includes('\ufffd') ? [...entries.keys()].find(id => id.toWellFormed() === rest) : undefined
   if (found !== undefined || isAllowedInPath(rest)) return found ?? rest
-  throw new MusterError('HTTP_PARAMETER', unprintablePath, {
-    status: 400,
-    hint: `this agent has nothing with the ID ${encodeURIComponent(rest)} (percent-encoded); check it for stray characters`,
-  })
+  throw badParameter(
+    unprintablePath,
+    `this agent has nothing with the ID ${encodeURIComponent(rest)} (percent-encoded); check it for stray characters`,
+  )
 }

@@ -1,6 +1,6 @@
-import { MusterError } from '../../lib/errors.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import { detached } from '../../lib/text/detached.js'
+import { badParameter } from './bad-parameter.js'
 
 /** The decoded query parameters. Invalid escape sequences are left unchanged. */
 export class RequestQuery {
@@ -43,7 +43,7 @@ export class RequestQuery {
     if (!this.has(name)) return false
     const text = this.first(name)
     const value = text === '' ? true : parseBool(text)
-    if (value === undefined) throw new MusterError('HTTP_PARAMETER', errorMessage, { status: 400 })
+    if (value === undefined) throw badParameter(errorMessage)
     return value
   }
 }

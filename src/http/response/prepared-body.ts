@@ -1,4 +1,5 @@
 import { gzip } from 'node:zlib'
+import { promisify } from 'node:util'
 import type { HeaderList } from '../header-list.js'
 
 /** Minimum body size for gzip. Below it, the overhead outweighs the savings. */
@@ -58,16 +59,7 @@ export class PreparedBody {
 
   /** Compresses the body in zlib's thread pool. Concurrent callers share one result. */
   compress(): Promise<Buffer> {
-    this.#compressing ??= new Promise((resolve, reject) => {
-      gzip(this.built.bytes, { level: 4 }, (error, bytes) => {
-        if (error !== null) {
-          reject(error)
-          return
-        }
-        this.#gzipped = bytes
-        resolve(bytes)
-      })
-    })
+    this.#compressing ??= promisify(gzip)(this.built.bytes, { level: 4 }).then(bytes => (this.#gzipped = bytes))
     return this.#compressing
   }
 }

@@ -8,7 +8,7 @@ import type { RequestQuery } from '../request/query.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import { mappedJsonList } from '../response/body-serializer.js'
 import type { ApiRequest, Route } from '../route.js'
-import { badParameter } from './bad-parameter.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 const types = ['key', 'query', 'node'] as const
 type ListedType = (typeof types)[number]

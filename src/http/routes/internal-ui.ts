@@ -21,7 +21,7 @@ import { jsonList } from '../response/body-serializer.js'
 import { localityJson } from '../../model/catalog/locality.js'
 import type { Fragments } from '../serializers/fragments.js'
 import { instanceCounts } from '../../fleet/index.js'
-import { badParameter } from './bad-parameter.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [

@@ -26,7 +26,7 @@ import type { Caller } from '../../model/acl/access.js'
 import { jsonList, mappedJsonList, type ResponseContent } from '../response/body-serializer.js'
 import { itemBytes } from '../response/work-queue.js'
 import { filtering, visiting, type Work } from '../../lib/async/in-slices.js'
-import { badParameter } from './bad-parameter.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: RouteDeps): readonly Route[] => [

@@ -4,7 +4,7 @@ import type { RouteDeps } from '../deps.js'
 import { activeResources, takeProfile, type ProfileKind } from '../../lib/telemetry/index.js'
 import type { ApiRequest, Operation, Route } from '../route.js'
 import { pause } from '../../lib/async/pause.js'
-import { badParameter } from './bad-parameter.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 /**
  * Default and maximum durations in seconds. The heap default is short because Go returns it immediately, and `consul

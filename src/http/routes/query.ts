@@ -31,7 +31,7 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { hiddenToken, QueryNodes, preparedQueryJson } from '../serializers/query-json.js'
 import { jsonList, mappedJsonList } from '../response/body-serializer.js'
-import { badParameter } from './bad-parameter.js'
+import { badParameter } from '../request/bad-parameter.js'
 
 /** Large enough for hundreds of tags and datacenters, yet small enough to evaluate on every execution. */
 const bodyLimit = (): number => 64 * 1024

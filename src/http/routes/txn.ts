@@ -19,7 +19,7 @@ import type { HeaderList } from '../header-list.js'
 import { lockErrorText } from '../response/rejections.js'
 import type { RouteDeps } from '../deps.js'
 import { freshness } from '../parameters.js'
-import { readOptions } from '../reads/read-options.js'
+import { readOptionsOf } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 import { findOverride } from './catalog-overrides.js'
 import { readTransaction } from '../request/txn-body.js'
@@ -100,10 +100,7 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
 
 /** Waits for the consistency that a read-only transaction requests, and returns the metadata of its response. */
 async function prepareRead({ catalog, settings, membership, lastContact }: RouteDeps, request: ApiRequest) {
-  const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
-    path: request.path,
-    age: lastContact(),
-  })
+  const { consistency } = readOptionsOf({ settings, lastContact }, request)
   if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
   const knownLeader = membership.leader() !== ''
   const queryMeta = {

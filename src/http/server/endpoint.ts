@@ -10,7 +10,7 @@ import { decisionHeader } from '../../cluster/index.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAbortError } from '../request/aborted.js'
 import { checkAgentWrite } from '../access/bound-tokens.js'
-import { type Callers, secretOf } from '../access/caller.js'
+import { secretOf } from '../access/caller.js'
 import { empty, headerText, text, type ApiResponse } from '../response/api-response.js'
 import { headerValue } from '../header-list.js'
 import { DisconnectSignals } from './disconnect-signals.js'
@@ -51,6 +51,10 @@ import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 import type { WatchLimit } from '../limits/watch-limit.js'
 
 export interface EndpointDeps extends ErrorResponseDeps, Pick<RouteDeps, 'closing' | 'forwarding' | 'unread'> {
+  readonly router: Router
+  readonly prepared: () => Prepared
+  /** Serves reads from views on a client agent. */
+  readonly viewReads: ViewReads | undefined
   readonly agent: Pick<RouteDeps['agent'], 'readiness'>
   readonly catalog: Pick<RouteDeps['catalog'], 'loaded'>
   readonly limiter: RequestLimiter
@@ -62,30 +66,16 @@ export interface EndpointDeps extends ErrorResponseDeps, Pick<RouteDeps, 'closin
 /** Applies the common rules to a request, runs its endpoint and sends the response. Never rejects. */
 export class Endpoints {
   readonly #deps: EndpointDeps
-  readonly #router: Router
-  readonly #prepared: () => Prepared
+
   readonly #readiness: ReadinessGate
   readonly #disconnects: DisconnectSignals
   readonly #errors: ErrorResponses
-  readonly #callers: Callers
-  readonly #viewReads: ViewReads | undefined
 
-  /** @param local serves reads from views on a client agent */
-  constructor(
-    deps: EndpointDeps,
-    router: Router,
-    callers: Callers,
-    prepared: () => Prepared,
-    local: ViewReads | undefined,
-  ) {
-    this.#viewReads = local
+  constructor(deps: EndpointDeps) {
     this.#deps = deps
-    this.#callers = callers
-    this.#router = router
-    this.#prepared = prepared
     this.#readiness = new ReadinessGate(deps)
     this.#disconnects = new DisconnectSignals(deps.closing, deps.clock)
-    this.#errors = new ErrorResponses(deps, callers)
+    this.#errors = new ErrorResponses(deps)
   }
 
   /** Handles one request. `clusterPort` is where it arrived, if another agent forwarded it. */
@@ -160,8 +150,8 @@ export class Endpoints {
 
   /** @param consul the version of the agent that forwarded the request */
   #parseTarget(target: string, abortSignal: ParsedTarget['abortSignal'], consul?: ConsulVersion): ParsedTarget {
-    const prepared = this.#prepared()
-    const { path, route } = this.#router.locate(target)
+    const prepared = this.#deps.prepared()
+    const { path, route } = this.#deps.router.locate(target)
     const isValid = path.kind === 'ok'
     const query = new RequestQuery(isValid ? path.search : '')
     return {
@@ -226,7 +216,7 @@ export class Endpoints {
     if (isForOtherAgent(routing, settings))
       return (
         this.#deps.limiter.checkForwarded(path, () => callerOf(exchange, query))
-        ?? requestFromNode(this.#deps.forwarding, this.#callers, requested)
+        ?? requestFromNode(this.#deps.forwarding, this.#deps.callers, requested)
       )
     const limited = this.#deps.limiter.checkHandled(method, path, endpoint, settings, () => callerOf(exchange, query))
     if (limited !== undefined) return limited
@@ -241,7 +231,7 @@ export class Endpoints {
     const { exchange, parsed } = requested
     const local =
       exchange.method === 'GET'
-        ? await this.#viewReads?.respond(parsed.route, requestOf(requested, unrestrictedCaller))
+        ? await this.#deps.viewReads?.respond(parsed.route, requestOf(requested, unrestrictedCaller))
         : undefined
     if (local !== undefined) return local
     const limited = this.#deps.limiter.checkForwarded(parsed.path, () => callerOf(exchange, parsed.query))
@@ -295,18 +285,18 @@ export class Endpoints {
     const { method, header, clusterPort } = exchange
     const { path, query, prepared } = parsed
     const { requires, filtersBy } = operation
-    if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
+    if (!this.#deps.callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
     const secret = secretOf(query, header)
     const isLocal =
       secret === ''
       && clusterPort === undefined
-      && this.#callers.isLocalCredential(header(localCredentialHeader))
+      && this.#deps.callers.isLocalCredential(header(localCredentialHeader))
       && acceptsLocalCredential(path)
     const found = isLocal
-      ? this.#callers.ofLocalCredential(this.#deps.clock)
-      : (decided ?? this.#callers.of(secret, clusterPort !== undefined))
+      ? this.#deps.callers.ofLocalCredential(this.#deps.clock)
+      : (decided ?? this.#deps.callers.of(secret, clusterPort !== undefined))
     const checked = (caller: Caller): Caller => {
-      if (this.#callers.serversAllow && clusterPort === undefined && prepared.guards.reliesOnDeny(exchange.client))
+      if (this.#deps.callers.serversAllow && clusterPort === undefined && prepared.guards.reliesOnDeny(exchange.client))
         throw notDenyingError()
       checkAccessRequirements(caller, requires, { rest, query })
       checkAgentWrite(caller, { method, query }, endpoint, prepared.settings.nodeName)
@@ -325,10 +315,10 @@ export class Endpoints {
     parsed: ParsedTarget,
     body?: Buffer,
   ): Promise<ApiResponse | undefined> {
-    const { settings, common, guards } = this.#prepared()
+    const { settings, common, guards } = this.#deps.prepared()
     const { query, url } = parsed
     const isFirstHop = exchange.clusterPort === undefined
-    const own = isFirstHop ? this.#callers.defaultToken : ''
+    const own = isFirstHop ? this.#deps.callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
     const options = {
       target: forwardedTarget(parsed, settings, !isFirstHop, home),

@@ -1,6 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { maskMessage, type SecretMask } from '../../lib/text/secret-values.js'
-import type { Callers } from '../access/caller.js'
 import type { RouteDeps } from '../deps.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import { rejectionOf } from '../response/rejections.js'
@@ -8,7 +7,7 @@ import type { ApiRequest, Route } from '../route.js'
 import { RequestFailureLog } from './failure-log.js'
 import { redactPathSecret } from './request-log.js'
 
-export interface ErrorResponseDeps extends Pick<RouteDeps, 'log' | 'clock'> {
+export interface ErrorResponseDeps extends Pick<RouteDeps, 'log' | 'clock' | 'callers'> {
   readonly secrets: SecretMask
   /** False only if this agent knows that the ACL system has not been bootstrapped. */
   readonly isBootstrapped: () => boolean
@@ -21,12 +20,12 @@ interface FailedRequest extends Pick<ApiRequest, 'path' | 'consul'> {
 /** Converts thrown errors to responses. Logs 5xx errors, without the query string because it may contain a token. */
 export class ErrorResponses {
   readonly #deps: ErrorResponseDeps
-  readonly #callers: Callers
+
   readonly #failureLog: RequestFailureLog
 
-  constructor(deps: ErrorResponseDeps, callers: Callers) {
+  constructor(deps: ErrorResponseDeps) {
     this.#deps = deps
-    this.#callers = callers
+
     this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
   }
 
@@ -54,7 +53,7 @@ export class ErrorResponses {
       })
       return text(`internal error: ${mask(errorMessage(error))}`, 500)
     }
-    this.#callers.recordFailure(error, { method, path: fields.path })
+    this.#deps.callers.recordFailure(error, { method, path: fields.path })
     const { status, message } = rejectionOf(error, consul, this.#deps.isBootstrapped)
     // A program may ignore the 409, and the operator must be able to find it.
     if (status >= 500 || error.code === 'AGENT_DECLARED') this.#failureLog.warn(error.code, { ...fields, status })

@@ -1,4 +1,5 @@
 import { constants, createGzip, gzip } from 'node:zlib'
+import { promisify } from 'node:util'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { gzipType, text, type ApiResponse } from '../response/api-response.js'
@@ -139,13 +140,7 @@ function jsonBytes(value: unknown, pretty: boolean): Buffer {
   return pretty ? layoutJson(compact) : compact
 }
 
-const gzipBuffer = (bytes: Buffer): Promise<Buffer> =>
-  new Promise((resolve, reject) => {
-    gzip(bytes, (error, compressed) => {
-      if (error === null) resolve(compressed)
-      else reject(error)
-    })
-  })
+const gzipBuffer = promisify(gzip)
 
 /** Returns the full header list of a prepared response; the gzip variant if `compressed` is given. */
 export function preparedHeaders(body: PreparedBody, headers: HeaderList, compressed?: Buffer): HeaderList {

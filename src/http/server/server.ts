@@ -45,7 +45,7 @@ import { QueueMemory } from '../response/work-queue.js'
 import { headerValue, type HeaderList } from '../header-list.js'
 import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
 import { needsDenyHeader } from '../middleware/guards.js'
-import type { HttpServer, HttpServerOptions } from './types.js'
+import type { HttpServerOptions } from './types.js'
 import { WatchLimit } from '../limits/watch-limit.js'
 
 // Time that in-flight responses get to finish on shutdown, in milliseconds.
@@ -55,10 +55,8 @@ const alwaysWritable: ReadinessSource = {
   lostContact: () => undefined,
 }
 
-/** Creates the HTTP API. It does not listen until {@link HttpServer.start} is called. */
-export const createHttpServer = (options: HttpServerOptions): HttpServer => new AgentHttpServer(options)
-
-class AgentHttpServer implements HttpServer {
+/** The HTTP API. It does not listen until {@link HttpServer.start} is called. */
+export class HttpServer {
   readonly #options: HttpServerOptions
   readonly #deps: RouteDeps
   readonly #cache = new ResponseCache()
@@ -76,7 +74,7 @@ class AgentHttpServer implements HttpServer {
   #listeners: readonly HttpListener[] = []
 
   constructor(options: HttpServerOptions) {
-    const { settings, agent, catalog, membership, logs, metrics, clock } = options
+    const { settings, catalog, membership, logs, clock } = options
     this.#options = options
     this.#callers = new Callers(options.access)
     const log = logs.root.child('http')
@@ -88,20 +86,10 @@ class AgentHttpServer implements HttpServer {
     const readsDeps = { ...this.#readsDeps(knownLeader, queueMemory), revocations: access.revocations }
     const reads = new HttpReads({ ...readsDeps, catalog, alwaysCurrent: options.alwaysCurrent, lastContact })
     this.#deps = {
-      agent,
-      catalog,
-      membership,
-      acl: options.acl,
-      callers: this.#callers,
+      ...options,
       ...access,
-      coordinates: options.coordinates,
-      datacenters: options.datacenters,
-      keyrings: options.keyrings,
-      logs,
+      callers: this.#callers,
       log,
-      metrics,
-      clock,
-      random: options.random,
       reads,
       settings: () => this.#prepared.settings,
       events: this.#eventLog(options),
@@ -115,22 +103,7 @@ class AgentHttpServer implements HttpServer {
       readiness: options.readiness ?? alwaysWritable,
       unread: new UnreadResponses(options.unreadLimits),
       dispatch: (request, signal) => this.#endpoints.local(request, signal),
-      lookupDns: options.lookupDns,
-      traceDns: options.traceDns,
-      destinationsOf: options.destinationsOf,
-      stopAgent: options.stopAgent,
-      clusterPort: options.clusterPort,
       localAddress: () => localApiAddress(this.addresses),
-      enroll: options.enroll,
-      init: options.init,
-      joinTokens: options.joinTokens,
-      changeLog: options.changeLog,
-      fleet: options.fleet,
-      webUi: options.webUi,
-      templates: options.templates,
-      declarations: options.declarations,
-      externalChecks: options.externalChecks,
-      problems: options.problems,
     }
     this.#prepared = prepare(settings, this.#deps.log)
     const viewReads = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsDeps)
@@ -138,21 +111,28 @@ class AgentHttpServer implements HttpServer {
     this.#limiter = new RequestLimiter(this.#deps)
     this.#watchLimit = new WatchLimit(this.#deps, options.maxWatches)
     this.#floods = new FloodGuard({ clock, dnsQueries: options.dnsQueries ?? (() => 0) })
-    this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, viewReads)
+    this.#endpoints = new Endpoints({ ...this.#endpointDeps(), router, viewReads })
     this.#fastPath = this.#createFastPath(this.#cacheCondition(knownLeader, viewReads))
     this.#registerMetrics()
     this.#openListener = this.#listenerOpener()
   }
 
+  /** The bound addresses, with the actual port if port 0 was configured. */
   get addresses(): readonly BoundAddress[] {
     return this.#listeners.map(({ address }) => address)
   }
 
+  /**
+   * Listens on all configured addresses, or on none if one fails.
+   * @param skipped addresses not to bind
+   * @throws MusterError HTTP_LISTEN
+   */
   async start(skipped: ReadonlySet<string> = new Set()): Promise<void> {
     this.#listeners = await openListeners(this.#prepared.settings, this.#openListener, skipped)
     for (const { url } of this.addresses) this.#deps.log.info('the HTTP API is served', { url })
   }
 
+  /** Listens on one more address after `start`. Rejects with HTTP_LISTEN. */
   async listen(scheme: BoundAddress['scheme'], address: string): Promise<void> {
     const listener = await this.#openListener(scheme, address)
     this.#listeners = [...this.#listeners, listener]
@@ -197,10 +177,15 @@ class AgentHttpServer implements HttpServer {
     return listenerOpener(this.#prepared.settings, handlers, certificates)
   }
 
+  /**
+   * Handles a request that another agent forwarded to a cluster port. Rejects endpoints that are never forwarded with
+   * 403 before reading the body. Enforces `block_endpoints`, and `allow_write_http_from` against the agent's address.
+   */
   readonly serve: ApiListener = (request, response, port) => {
     this.#fastPath.serve(request, response, port)
   }
 
+  /** The callers that flood this agent or exceed a limit. */
   problems(): readonly Problem[] {
     return [
       ...callerProblems(this.#floods.floods(), this.#limiter.exceededLimits(), this.#callers),
@@ -208,27 +193,38 @@ class AgentHttpServer implements HttpServer {
     ]
   }
 
+  /** Applies the reloadable settings: `http_config`, limits and query times. Addresses and ports require a restart. */
   update(settings: Settings): void {
     this.#prepared = prepare(settings, this.#deps.log)
     this.clearCache()
   }
 
+  /** Forgets the cached responses, after a change that advances no index. */
   clearCache(): void {
     this.#cache.clear()
   }
 
+  /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
   get(path: string, signal: AbortSignal, callerName?: string): Promise<InternalResponse> {
     return this.#endpoints.local({ method: 'GET', target: path, callerName }, signal)
   }
 
+  /**
+   * Like `get`, for a PUT. Use it only for idempotent requests: a client agent may repeat it if the first server fails.
+   */
   put(path: string, body: Buffer, signal: AbortSignal): Promise<InternalResponse> {
     return this.#endpoints.local({ method: 'PUT', target: path, body }, signal)
   }
 
+  /** Destroys all connections, so that the requests in flight get no response. */
   dropConnections(): void {
     for (const { server } of this.#listeners) server.closeAllConnections()
   }
 
+  /**
+   * Stops accepting connections, ends blocking queries and resolves once all connections are closed. Destroys any that
+   * remain after 5 s.
+   */
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
@@ -329,13 +325,14 @@ class AgentHttpServer implements HttpServer {
     })
   }
 
-  #endpointDeps(): EndpointDeps {
+  #endpointDeps(): Omit<EndpointDeps, 'router' | 'viewReads'> {
     const { agent, catalog, forwarding, settings } = this.#deps
     const { secrets } = agent.expansion
     const isBootstrapped = (): boolean =>
       forwarding.servers !== undefined || isSecondary(settings()) || !catalog.loaded || catalog.aclBootstrap.has('done')
     return {
       ...this.#deps,
+      prepared: () => this.#prepared,
       requestDuration: this.#requestDuration(),
       limiter: this.#limiter,
       watchLimit: this.#watchLimit,

@@ -34,6 +34,7 @@ interface ViewSelector {
 
 type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<RouteDeps, 'callers'>
 
+type SharedReadsDeps = Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
 type ViewReadRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
 
 const unresolvedToken = (): MusterError =>
@@ -49,14 +50,10 @@ const unresolvedToken = (): MusterError =>
 export class ViewReads {
   readonly #deps: LocalDeps
   readonly #views: LocalViews
-  readonly #reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
+  readonly #reads: SharedReadsDeps
   readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, RouteHandler>>()
 
-  constructor(
-    deps: LocalDeps,
-    views: LocalViews,
-    reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>,
-  ) {
+  constructor(deps: LocalDeps, views: LocalViews, reads: SharedReadsDeps) {
     this.#deps = deps
     this.#views = views
     this.#reads = reads

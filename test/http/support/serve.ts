@@ -4,7 +4,7 @@ import { Catalog } from '../../../src/catalog/index.js'
 import { aclFor } from './acl.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
-import { createHttpServer, type ChangeLogs, type HttpServer, type HttpServerOptions } from '../../../src/http/index.js'
+import { HttpServer, type ChangeLogs, type HttpServerOptions } from '../../../src/http/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { FakeAgentApi } from './fake-agent.js'
@@ -73,7 +73,7 @@ export async function serve(
   const metrics = new RecordingMetrics()
   const access = options.acl === true ? aclFor(t, catalog, settings) : {}
   const { reader, recorder } = recordCommits(t, catalog, { server: settings.nodeName, keyPrefixes: [''] })
-  const server = createHttpServer({
+  const server = new HttpServer({
     changeLog: {
       record: recorder.record,
       read: reader.read,

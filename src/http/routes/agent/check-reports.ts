@@ -13,7 +13,7 @@ import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { entryId } from '../../request/entry-id.js'
 import { string } from '../../../lib/json/decoders.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 const report = struct({ Status: string, Output: string })
 

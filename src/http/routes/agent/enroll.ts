@@ -4,7 +4,7 @@ import { decodeBody, struct } from '../../request/decode.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
 import { list, string } from '../../../lib/json/decoders.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 const body = struct({ Token: string, Addresses: list(string) })
 const maxAddresses = 32

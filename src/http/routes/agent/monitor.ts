@@ -7,7 +7,7 @@ import { withoutKeys } from '../../access/log-filter.js'
 import type { ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 const levels: Readonly<Record<string, LogLevel>> = {
   trace: 'trace',

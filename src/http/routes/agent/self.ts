@@ -22,7 +22,7 @@ import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
 import { memberJson, lostContactJson } from '../../serializers/agent-json.js'
 import { coordinateJson } from '../../serializers/coordinate-json.js'
 import { debugConfigJson } from '../../serializers/debug-config-json.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 /** `/v1/agent/self`, `members`, `host`, `ready` and `version`. */
 export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [

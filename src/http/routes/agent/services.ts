@@ -32,7 +32,7 @@ import { builtJson, type HttpReads } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 import { entryId } from '../../request/entry-id.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 import { checkWriteRequirement } from './check-reports.js'
 
 const serviceWriteRequirement: RequestRequirements = { checkedByHandler: '`service:write` on the name of the service' }

@@ -16,7 +16,7 @@ import type { ApiRequest, Route } from '../../route.js'
 import { PollPacer } from '../../../lib/async/poll-pacer.js'
 import type { Caller } from '../../../model/acl/access.js'
 import { StreamMemory, type StreamShare } from '../../response/stream-memory.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 /** Maximum watches per stream. The web UI shows few lists at a time, and each costs the agent a blocking query. */
 const maxWatches = 24

@@ -17,7 +17,7 @@ import { applyConsistency } from '../../reads/consistency.js'
 import { invalidDuration } from '../../request/json-body.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { ApiRequest, Route } from '../../route.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 import { operatorOf } from './raft.js'
 
 const autopilotRead: RequestRequirement = {

@@ -12,7 +12,7 @@ import type { ParameterDocs } from '../../parameters.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { RequestRequirement } from '../../access/requirements.js'
 import type { Operation, Route } from '../../route.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 const keyringRead: RequestRequirement = {
   resource: 'keyring',

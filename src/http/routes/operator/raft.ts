@@ -7,7 +7,7 @@ import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { applyConsistency } from '../../reads/consistency.js'
 import type { ApiRequest, Operation, Route } from '../../route.js'
-import { badParameter } from '../bad-parameter.js'
+import { badParameter } from '../../request/bad-parameter.js'
 
 /** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
 export const operatorRaftRoutes = (deps: RouteDeps): readonly Route[] => [
