@@ -189,9 +189,7 @@ async function describeInstances(
     readDenials(client),
     readNodeAddress(client),
   ])
-  const localServices = Object.values(services).filter(({ Service }) =>
-    serviceNames.some(name => sameName(Service, name)),
-  )
+  const localServices = Object.values(services).filter(one => serviceNames.some(name => sameName(one.Service, name)))
   const localChecks = Object.values(checks)
   const dns = await optional<AgentDnsJson>(client, '/v1/agent/dns', {
     services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],

@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { KvEntryJson } from '../../model/api/data.js'
 import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { pause } from '../../lib/async/pause.js'
@@ -20,6 +21,14 @@ const timingMs = { unavailable: 15_000, retry: 500 }
 /** Maximum output chunks, limited by the five digits in their keys. */
 const maxChunks = 100_000
 
+interface JobReportsDeps {
+  readonly api: InProcessApi
+  readonly clock: Clock
+  readonly location: JobLocation
+  readonly node: string
+  readonly signal: AbortSignal
+}
+
 /**
  * Writes a job's progress to the keys that Consul agents use: `ack`, `out/00000` and `exit` under
  * `<prefix>/<session>/<node>/`. Each key is acquired by the job's session, so it is deleted when the session ends.
@@ -27,39 +36,19 @@ const maxChunks = 100_000
  * error if `signal` is aborted.
  */
 export class JobReports {
-  readonly #api: InProcessApi
-  readonly #clock: Clock
-  readonly #location: JobLocation
-  readonly #node: string
-  readonly #signal: AbortSignal
+  readonly #deps: JobReportsDeps
   #chunks = 0
 
-  constructor({
-    api,
-    clock,
-    location,
-    node,
-    signal,
-  }: {
-    readonly api: InProcessApi
-    readonly clock: Clock
-    readonly location: JobLocation
-    readonly node: string
-    readonly signal: AbortSignal
-  }) {
-    this.#api = api
-    this.#clock = clock
-    this.#location = location
-    this.#node = node
-    this.#signal = signal
+  constructor(deps: JobReportsDeps) {
+    this.#deps = deps
   }
 
   /** Returns the value of the job key; undefined if it is missing or not held by the session. */
   async job(): Promise<Buffer | undefined> {
-    const { status, body } = await this.#withRetries(() => this.#api.get(this.#path('job'), this.#signal))
+    const { status, body } = await this.#withRetries(() => this.#deps.api.get(this.#path('job'), this.#deps.signal))
     if (status !== 200) return undefined
-    const [entry] = JSON.parse(body) as readonly { readonly Session?: string; readonly Value: string | null }[]
-    return entry?.Session !== undefined && sameName(entry.Session, this.#location.session)
+    const [entry] = JSON.parse(body) as readonly KvEntryJson[]
+    return entry?.Session !== undefined && sameName(entry.Session, this.#deps.location.session)
       ? Buffer.from(entry.Value ?? '', 'base64')
       : undefined
   }
@@ -80,20 +69,20 @@ export class JobReports {
   }
 
   async #write(key: string, value: Buffer): Promise<void> {
-    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${key}`)}?acquire=${this.#location.session}`
-    const { status, body } = await this.#withRetries(() => this.#api.put(path, value, this.#signal))
+    const path = `${this.#path(`${encodeURIComponent(this.#deps.node)}/${key}`)}?acquire=${this.#deps.location.session}`
+    const { status, body } = await this.#withRetries(() => this.#deps.api.put(path, value, this.#deps.signal))
     if (status !== 200 || body.trim() !== 'true')
       throw jobOverError(status === 200 ? 'its keys were acquired by another session' : body.trim())
   }
 
   #path(key: string): string {
-    const prefix = this.#location.prefix.split('/').map(encodeURIComponent).join('/')
-    return `/v1/kv/${prefix}/${this.#location.session}/${key}`
+    const prefix = this.#deps.location.prefix.split('/').map(encodeURIComponent).join('/')
+    return `/v1/kv/${prefix}/${this.#deps.location.session}/${key}`
   }
 
   /** Retries while the servers are unavailable. */
   async #withRetries(send: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
-    const until = this.#clock.monotonic() + timingMs.unavailable
+    const until = this.#deps.clock.monotonic() + timingMs.unavailable
     for (;;) {
       let problem: string
       try {
@@ -101,12 +90,12 @@ export class JobReports {
         if (!isRetryable(response)) return response
         problem = response.body.trim()
       } catch (error) {
-        this.#signal.throwIfAborted()
+        this.#deps.signal.throwIfAborted()
         problem = errorMessage(error)
       }
-      if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${problem}`)
-      await pause(this.#clock, timingMs.retry)
-      this.#signal.throwIfAborted()
+      if (this.#deps.clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${problem}`)
+      await pause(this.#deps.clock, timingMs.retry)
+      this.#deps.signal.throwIfAborted()
     }
   }
 }

@@ -36,14 +36,7 @@ export class MirrorTask {
     this.#protection = new MirrorProtection(deps)
     this.#failures = new MirrorFailures(deps.settings.mirror.address)
     this.#exclusions = new MirrorExclusions(deps)
-    this.#export = new MirrorExport({
-      settings: deps.settings,
-      catalog: deps.catalog,
-      clock: deps.clock,
-      log: deps.log,
-      metrics: deps.metrics,
-      anyone: () => this.#protection.anonymousPermissions(),
-    })
+    this.#export = new MirrorExport({ ...deps, anyone: () => this.#protection.anonymousPermissions() })
     deps.metrics.gauge(
       'mirror.lag_seconds',
       'Age of the oldest change in Consul that the leader may have yet to mirror; 0 if there is none',
