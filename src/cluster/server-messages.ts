@@ -84,7 +84,7 @@ const admission = object({
 const joinResponse = (value: unknown) => (fieldsOf(value).wait === undefined ? admission(value) : joinDelay(value))
 export type RaftJoinResponse = Decoded<typeof joinResponse>
 
-/** A server's status according to its own etcd. `id` is its node ID; `cluster`, `member` and `leader` are etcd's IDs. */
+/** A server's status as its own etcd sees it. `id` is its node ID; `cluster`, `member` and `leader` are etcd's IDs. */
 const raftStatus = object({
   id: text,
   cluster: text,

@@ -1,5 +1,5 @@
-import { fieldsOf, tryParseJson } from '../lib/data/plain-data.js'
 import { compareText } from '../lib/text/text-order.js'
+import { ifValid, list, object, string, tryDecodeJson, type Decoded } from '../lib/json/decoders.js'
 import type { DeclaredEntry, Subject } from './kind.js'
 
 /*
@@ -12,18 +12,19 @@ const chunkSize = 256
 const maxChunks = 1024
 
 /** What one server publishes: at most 15 KB and one name. */
-export interface Outline {
+const publishedOutline = object({
   /** Of the declarations that it describes. */
-  readonly digest: string
-  readonly chunks: readonly string[]
+  digest: string,
+  chunks: list(String),
   /** The chunk that `hashes` describe, or -1. */
-  readonly chunk: number
-  readonly hashes: readonly string[]
+  chunk: Number,
+  hashes: list(String),
   /** The position of `entry` among all entries, or -1. */
-  readonly position: number
+  position: Number,
   /** Absent if the entries end before that position. */
-  readonly entry?: Subject
-}
+  entry: ifValid<Subject>(object({ kind: String, name: string, location: String })),
+})
+export type Outline = Decoded<typeof publishedOutline>
 
 export const sortedEntries = (entries: readonly DeclaredEntry[]): readonly DeclaredEntry[] =>
   entries.toSorted((a, b) => compareSubjects(a, b) || Number(a.hash - b.hash))
@@ -62,19 +63,7 @@ export function firstDifference<Some extends Outline>(
 }
 
 /** Returns undefined for anything but an outline. */
-export function parseOutline(json: string): Outline | undefined {
-  const { digest, chunks, chunk, hashes, position, entry } = fieldsOf(tryParseJson(json))
-  if (typeof digest !== 'string' || !Array.isArray(chunks) || !Array.isArray(hashes)) return undefined
-  const { kind, name, location } = fieldsOf(entry)
-  return {
-    digest,
-    chunks: chunks.map(String),
-    chunk: Number(chunk),
-    hashes: hashes.map(String),
-    position: Number(position),
-    ...(typeof name === 'string' && { entry: { kind: String(kind), name, location: String(location) } }),
-  }
-}
+export const parseOutline = (json: string): Outline | undefined => tryDecodeJson(publishedOutline, json)
 
 const compareSubjects = (a: Subject, b: Subject): number => compareText(a.name, b.name) || compareText(a.kind, b.kind)
 

@@ -1,5 +1,5 @@
 import { aclNotFound, type Instance, type PreparedQuery } from '../catalog/index.js'
-import type { Caller } from '../model/acl/access.js'
+import { isAclError, type Caller } from '../model/acl/access.js'
 import { MusterError } from '../lib/errors.js'
 import type { DnsAccess } from './lookup-context.js'
 
@@ -67,7 +67,7 @@ export class DnsPermissions implements DnsAccess {
   #current(): DnsCaller | undefined {
     const result = this.#resolveToken()
     const found = result instanceof MusterError ? undefined : result
-    const isInvalid = result instanceof MusterError && result.code.startsWith('ACL_')
+    const isInvalid = isAclError(result)
     if (found?.authorizer !== this.#last || isInvalid !== this.#isInvalid) {
       this.#last = found?.authorizer
       this.#isInvalid = isInvalid

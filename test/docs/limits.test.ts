@@ -251,7 +251,7 @@ const sources: Readonly<Record<string, string>> = {
   'Enrolled and removed machines': 'acl/store/commands/enroll maxEnrollments',
   "Requests with `?node=` for which a client agent awaits a server's ACL decision":
     'cluster/decisions/verifier maxChallenges',
-  "Services in a server's ACL decision on one request with `?node=`": 'cluster/decisions/decide maxServices',
+  "Services in a server's ACL decision on one request with `?node=`": 'cluster/decisions/messages maxServices',
   'Removed machines that the servers remember': 'acl/store/commands/remove-machine maxRemovedMachines',
   'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
   'Characters in the error message of an auto-join lookup': 'auto-join/auto-join maxFailureLength',

@@ -1,15 +1,12 @@
 import { tryParseObject } from '../../lib/data/plain-data.js'
 import type { ProviderFetch } from './fetch.js'
 import type { KeySetLocation } from './key-sets.js'
-import { providerError } from './errors.js'
+import { maxQuoted, providerError } from './errors.js'
 
 export interface OidcProvider {
   readonly issuer: string
   readonly keys: KeySetLocation
 }
-
-/** Maximum length of an unexpected response quoted in an error. */
-const maxQuoted = 1024
 
 /**
  * Fetches an OIDC provider's discovery document. The issuer in it must equal `url`.

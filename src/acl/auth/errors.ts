@@ -1,5 +1,8 @@
 import { MusterError, type MusterErrorOptions } from '../../lib/errors.js'
 
+/** Maximum length of a provider's response or message that is quoted in an error. */
+export const maxQuoted = 1024
+
 /** A failed login. The status is 500, as in Consul. */
 export const loginFailed = (message: string, options: MusterErrorOptions = {}): MusterError =>
   new MusterError('ACL_LOGIN_FAILED', message, options)

@@ -3,8 +3,9 @@ import type { Clock } from '../../lib/async/clock.js'
 import { minutes, seconds } from '../../lib/time/duration.js'
 import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { tryParseJson, isObject } from '../../lib/data/plain-data.js'
+import { text } from '../../lib/json/lenient.js'
 import type { ProviderFetch } from './fetch.js'
-import { providerError } from './errors.js'
+import { maxQuoted, providerError } from './errors.js'
 import { isSignedByAny, type SignedToken } from './signature.js'
 
 export interface KeySetLocation {
@@ -25,8 +26,6 @@ const maxKeys = 100
 const minRefetchInterval = seconds(1)
 /** Revoked keys stay valid for at most this long, provided that the provider is reachable. */
 const maxAge = minutes(10)
-/** Maximum length of an unexpected response quoted in an error. */
-const maxQuoted = 1024
 
 /**
  * Caches the public keys of identity providers. Fetches a set on first use, and again when a token uses an unknown key.
@@ -104,15 +103,15 @@ function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[]
 }
 
 /** Parses the signature verification keys of a JWKS, skipping unsupported key types. */
-function readKeySet(text: string): KeySet['keys'] {
-  const set = tryParseJson(text)
-  if (set === undefined) throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxQuoted)}`)
+function readKeySet(body: string): KeySet['keys'] {
+  const set = tryParseJson(body)
+  if (set === undefined) throw providerError(`failed to decode keys: it is not JSON: ${body.slice(0, maxQuoted)}`)
   const jwks: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
   return jwks.slice(0, maxKeys).flatMap(jwk => {
     if (!isObject(jwk) || jwk.use === 'enc' || jwk.kty === 'oct') return []
     try {
       const key = createPublicKey({ key: jwk as JsonWebKey, format: 'jwk' })
-      return [{ id: typeof jwk.kid === 'string' ? jwk.kid : '', key }]
+      return [{ id: text(jwk.kid), key }]
     } catch {
       return []
     }

@@ -1,9 +1,10 @@
 import type { KubernetesConfig } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { tryParseObject, fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { text } from '../../lib/json/lenient.js'
 import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'
 import type { VerifiedIdentity } from './identity.js'
-import { loginFailed } from './errors.js'
+import { loginFailed, maxQuoted } from './errors.js'
 import { readSignedToken } from './signature.js'
 
 interface ServiceAccount {
@@ -40,8 +41,7 @@ export async function identifyByKubernetes(
     `/api/v1/namespaces/${encodeURIComponent(account.namespace)}/serviceaccounts/${encodeURIComponent(account.name)}`,
     `get serviceaccounts ${account.name}`,
   )
-  const annotated = fieldsOf(fieldsOf(found.metadata).annotations)[nameAnnotation]
-  const name = typeof annotated === 'string' && annotated !== '' ? annotated : account.name
+  const name = text(fieldsOf(fieldsOf(found.metadata).annotations)[nameAnnotation]) || account.name
   const serviceaccount = { ...account, name }
   return {
     selectable: { serviceaccount },
@@ -51,16 +51,16 @@ export async function identifyByKubernetes(
 
 function reviewedAccount(review: Fields): ServiceAccount {
   const status = fieldsOf(review.status)
-  if (typeof status.error === 'string' && status.error !== '') throw loginFailed(`lookup failed: ${status.error}`)
+  if (text(status.error) !== '') throw loginFailed(`lookup failed: ${text(status.error)}`)
   if (status.authenticated !== true) throw loginFailed('lookup failed: service account jwt not valid')
   const user = fieldsOf(status.user)
-  const parts = typeof user.username === 'string' ? user.username.split(':') : []
+  const parts = text(user.username).split(':')
   const [system, kind, namespace, name] = parts
   if (parts.length !== 4 || namespace === undefined || name === undefined)
     throw loginFailed('lookup failed: unexpected username format')
   if (system !== 'system' || kind !== 'serviceaccount')
     throw loginFailed('lookup failed: username returned is not a service account')
-  return { namespace, name, uid: typeof user.uid === 'string' ? user.uid : '' }
+  return { namespace, name, uid: text(user.uid) }
 }
 
 async function callKubernetes(
@@ -88,6 +88,3 @@ async function callKubernetes(
       : {},
   )
 }
-
-/** Maximum length of a Kubernetes error message quoted in an error. */
-const maxQuoted = 1024

@@ -58,17 +58,12 @@ const hashes = new WeakMap<object, string>()
  * Lists the replicated objects of a kind with their content hashes.
  * @param now Unix milliseconds, used to exclude expired tokens
  */
-export const listReplicated = <Kind extends ReplicatedKind>(
+export function listReplicated<Kind extends ReplicatedKind>(
   state: AclState,
   kind: Kind,
   now: number,
-): readonly ListedObject[] => listRows(replicationSpecs[kind], state, now)
-
-function listRows<Row extends object>(
-  { table, isReplicated = () => true, idOf, encode }: ReplicationSpec<Row>,
-  state: AclState,
-  now: number,
 ): readonly ListedObject[] {
+  const { table, isReplicated = () => true, idOf, encode } = replicationSpecs[kind]
   const rows = table(state)
     .all()
     .filter(row => isReplicated(row, state, now))
@@ -86,23 +81,18 @@ function listRows<Row extends object>(
 const hashLength = 22
 
 /** Encodes the requested objects that exist, for {@link decodeReplicated}. */
-export const encodeReplicated = <Kind extends ReplicatedKind>(
+export function encodeReplicated<Kind extends ReplicatedKind>(
   state: AclState,
   kind: Kind,
   ids: readonly string[],
   now: number,
-): readonly string[] => encodeRows(replicationSpecs[kind], state, ids, now)
-
-const encodeRows = <Row extends object>(
-  { table, isReplicated = () => true, encode }: ReplicationSpec<Row>,
-  state: AclState,
-  ids: readonly string[],
-  now: number,
-): readonly string[] =>
-  ids
+): readonly string[] {
+  const { table, isReplicated = () => true, encode } = replicationSpecs[kind]
+  return ids
     .flatMap(id => table(state).get(id) ?? [])
     .filter(row => isReplicated(row, state, now))
     .map(row => Buffer.from(encode(row)).toString())
+}
 
 /**
  * Decodes objects from the primary datacenter.

@@ -3,6 +3,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { pause } from '../../lib/async/pause.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
+import { chunks } from '../../lib/data/chunks.js'
 import type { CatalogReads, CatalogWrites } from '../../catalog/api.js'
 import { replicateObjects, updateReplicationState, type ReplicationStateUpdate } from './replicate.js'
 import {
@@ -121,8 +122,8 @@ class AclReplicator {
     if (upserts.size + deletes.length === 0) return
     const conflicting: string[] = []
     // Delete first, since a new object may reuse the name or secret of a deleted one.
-    for (const ids of inBatches(deletes)) await this.#write(kind, [], ids)
-    for (const ids of inBatches([...upserts.keys()])) {
+    for (const ids of chunks(deletes, maxBatchSize)) await this.#write(kind, [], ids)
+    for (const ids of chunks([...upserts.keys()], maxBatchSize)) {
       const { body } = await this.#request(kind, ids.map(id => `id=${encodeURIComponent(id)}`).join('&'))
       conflicting.push(...(await this.#write(kind, decodeReplicated(kind, body), [])))
     }
@@ -188,8 +189,4 @@ function replicationError(source: string, kind: ReplicatedKind, response: Primar
     `${source} responded with status ${response.status}: ${excerpt}`,
     'see the server logs in that datacenter',
   )
-}
-
-function* inBatches(ids: readonly string[]): Iterable<readonly string[]> {
-  for (let at = 0; at < ids.length; at += maxBatchSize) yield ids.slice(at, at + maxBatchSize)
 }

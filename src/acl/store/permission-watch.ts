@@ -1,7 +1,6 @@
-import type { Caller } from '../../model/acl/access.js'
+import { isAclError, type Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
-import { MusterError } from '../../lib/errors.js'
 import { yieldIfDue } from '../../lib/async/in-slices.js'
 import { pause } from '../../lib/async/pause.js'
 import type { CatalogReads } from '../../catalog/api.js'
@@ -91,7 +90,7 @@ export class PermissionWatch {
       current = (await this.#options.callerOf(secret)).authorizer.fingerprint
     } catch (error) {
       // Any other failure says nothing about the token; the next check tries again.
-      if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) return
+      if (!isAclError(error)) return
       current = revoked
     }
     for (const [fingerprint, group] of [...(this.#listeners.get(secret) ?? [])]) {

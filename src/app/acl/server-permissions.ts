@@ -1,12 +1,12 @@
 import { aclNotFound, isLive, type Catalog } from '../../catalog/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'
 import { lookUpLocally, RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../../cluster/index.js'
-import type { Caller } from '../../model/acl/access.js'
+import { isAclError, type Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
@@ -103,9 +103,8 @@ export class ServerPermissions implements RpcTokenResolver {
 
   /** Whether a token is known to be deleted or expired. Uses the primary datacenter's last response. */
   isInvalid(secret: string): boolean {
-    const isUnknown = (error: unknown): boolean => errorCode(error)?.startsWith('ACL_') === true
     const record = (error?: unknown): void => {
-      if (isUnknown(error)) this.#unknownToPrimary.add(secret)
+      if (isAclError(error)) this.#unknownToPrimary.add(secret)
       else this.#unknownToPrimary.delete(secret)
       evictOldest(this.#unknownToPrimary, maxCachedTokens)
     }
@@ -114,7 +113,7 @@ export class ServerPermissions implements RpcTokenResolver {
       if (result instanceof Promise) result.then(() => record(), record)
       return result instanceof Promise && this.#unknownToPrimary.has(secret)
     } catch (error) {
-      return isUnknown(error)
+      return isAclError(error)
     }
   }
 
@@ -127,7 +126,7 @@ export class ServerPermissions implements RpcTokenResolver {
     try {
       if ((await this.of(secret)).unresolved !== true) return false
     } catch (error) {
-      if (errorCode(error)?.startsWith('ACL_') === true) return true
+      if (isAclError(error)) return true
       throw error
     }
     throw primaryUnreachable(this.#deps.settings.primaryDatacenter)

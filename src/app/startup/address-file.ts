@@ -4,6 +4,7 @@ import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { ifValid, object, string } from '../../lib/json/decoders.js'
 
 /** Stores the advertised address once it has been seen on an interface of this machine. */
 const addressFile = (dataDir: string): string => path.join(dataDir, 'local-address')
@@ -14,6 +15,8 @@ const choiceFile = (dataDir: string): string => path.join(dataDir, 'local-interf
  * and may have moved from the right address to that of a container bridge.
  */
 export const unknownAddress: NamedAddress = { name: '', address: '' }
+
+const namedAddress = ifValid(object({ name: string, address: string }))
 
 /** Returns the address of this machine that the agent last advertised. */
 export function readAddressChoice(dataDir: string): AddressChoice | undefined {
@@ -32,9 +35,4 @@ export function persistAddressChoice(dataDir: string, choice: AddressChoice): vo
     replaceFileSync(choiceFile(dataDir), `${JSON.stringify(choice)}\n`)
     replaceFileSync(addressFile(dataDir), `${choice.current.address}\n`)
   })
-}
-
-function namedAddress(value: unknown): NamedAddress | undefined {
-  const { name, address } = fieldsOf(value)
-  return typeof name === 'string' && typeof address === 'string' ? { name, address } : undefined
 }

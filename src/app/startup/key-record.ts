@@ -1,16 +1,17 @@
 import path from 'node:path'
-import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { object, oneOf, orElse, string, tryDecodeJson, type Decoded } from '../../lib/json/decoders.js'
 
 /** What an agent records beside its keyring, to tell a changed `encrypt` from one that a rotation has outdated. */
-export interface KeyRecord {
+const keyRecord = object({
   /** The public ID of the last key in `encrypt` that the agent has accepted, or ''. */
-  readonly configured: string
+  configured: string,
   /** Whether the agent has ever been in a cluster with other members. `unknown` if the keyring is the older file. */
-  readonly members: 'seen' | 'never' | 'unknown'
-}
+  members: orElse(oneOf('seen', 'never'), 'unknown'),
+})
+export type KeyRecord = Decoded<typeof keyRecord>
 
 /**
  * Decides what a start does with `encrypt` when there is a keyring file. Without a record, the key counts as unchanged.
@@ -30,11 +31,8 @@ export function keyDecision(
 const recordFile = (keyringFile: string): string => path.join(path.dirname(keyringFile), 'encrypt.json')
 
 /** A damaged record counts as none. */
-export function readKeyRecord(keyringFile: string): KeyRecord | undefined {
-  const { configured, members } = fieldsOf(tryParseJson(tryReadFile(recordFile(keyringFile)) ?? ''))
-  if (typeof configured !== 'string') return undefined
-  return { configured, members: members === 'seen' || members === 'never' ? members : 'unknown' }
-}
+export const readKeyRecord = (keyringFile: string): KeyRecord | undefined =>
+  tryDecodeJson(keyRecord, tryReadFile(recordFile(keyringFile)))
 
 /** Writes the record if it has changed. A disk that fails only delays the write. */
 export function persistKeyRecord(keyringFile: string, record: KeyRecord): void {

@@ -1,4 +1,4 @@
-import { MusterError } from '../../lib/errors.js'
+import type { MusterError } from '../../lib/errors.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses } from '../join.js'
 import { asServer } from '../member-entries.js'

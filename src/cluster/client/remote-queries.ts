@@ -1,9 +1,9 @@
 import type { preparedQueries, Instance } from '../../catalog/index.js'
-import type { Caller } from '../../model/acl/access.js'
+import { isAclError, type Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { SizedCache } from '../../lib/data/sized-cache.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { Mismatch } from '../../lib/json/decode-error.js'
@@ -138,7 +138,7 @@ export function remoteQueries(deps: ClientQueriesDeps): {
       if (fetched.result !== undefined) cache.set(key, fetched, JSON.stringify(fetched.result).length)
       return fetched
     } catch (error) {
-      if (errorCode(error)?.startsWith('ACL_') === true) cache.clear()
+      if (isAclError(error)) cache.clear()
       throw error
     } finally {
       inFlight--

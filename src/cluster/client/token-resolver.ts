@@ -1,5 +1,5 @@
 import { AuthorizerCache, type DefaultPolicy } from '../../policy/index.js'
-import type { Caller } from '../../model/acl/access.js'
+import { isAclError, type Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
@@ -266,8 +266,7 @@ export class RemoteTokenResolver {
         fresh(this.#resolutionOf(secret, described), remainingMs, remainingMs < ttl ? 1 : refreshFraction),
       )
     } catch (error) {
-      if (error instanceof MusterError && isAclError(error) && !this.#isHeld(secret))
-        this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
+      if (isAclError(error) && !this.#isHeld(secret)) this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
       else this.#onLookupFailed(secret)
     }
   }
@@ -302,6 +301,3 @@ export class RemoteTokenResolver {
     this.#cache.set(secret, cached, bytes)
   }
 }
-
-/** Whether the error is a server's resolution of the token rather than a failed lookup. */
-const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')

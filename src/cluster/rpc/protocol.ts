@@ -1,5 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
-import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
+import { ifValid, objectOrEmpty, orElse, string } from '../../lib/json/decoders.js'
 import { outdatedRemedy, previousRelease, version } from '../../version.js'
 
 /*
@@ -106,13 +107,6 @@ export const outdatedError = (who: string): MusterError =>
     hint: outdatedRemedy,
   })
 
-interface WireError {
-  readonly code: string
-  readonly status: number
-  readonly message: string
-  readonly hint?: string
-}
-
 /** Encodes an error for the peer. Anything but a MusterError becomes CLUSTER_INTERNAL with its message. */
 export function encodeError(thrown: unknown): { readonly status: number; readonly json: string } {
   const error =
@@ -120,25 +114,18 @@ export function encodeError(thrown: unknown): { readonly status: number; readonl
       ? thrown
       : new MusterError('CLUSTER_INTERNAL', thrown instanceof Error ? thrown.message : String(thrown))
   const status = error.status >= 400 && error.status <= 599 ? error.status : 500
-  const wire: WireError = {
-    code: error.code,
-    status,
-    message: error.message,
-    ...(error.hint === undefined ? {} : { hint: error.hint }),
-  }
-  return { status, json: JSON.stringify(wire) }
+  return { status, json: JSON.stringify({ code: error.code, status, message: error.message, hint: error.hint }) }
 }
+
+const wireError = objectOrEmpty({
+  code: orElse(string, 'CLUSTER_INTERNAL'),
+  message: ifValid(string),
+  hint: ifValid(string),
+})
 
 /** Decodes an error thrown by the peer. Anything else becomes CLUSTER_INTERNAL with its text. */
 export function decodeError(status: number, text: string): MusterError {
-  const { code, message, hint } = fieldsOf(tryParseJson(text))
-  return new MusterError(
-    typeof code === 'string' ? code : 'CLUSTER_INTERNAL',
-    typeof message === 'string' ? message : text.slice(0, 500),
-    {
-      // The peer may still be starting. Status 404 would look like a rejection, or like a missing object in the API.
-      status: code === 'CLUSTER_UNKNOWN_METHOD' ? 503 : status,
-      ...(typeof hint === 'string' ? { hint } : {}),
-    },
-  )
+  const { code, message = text.slice(0, 500), hint } = wireError(tryParseJson(text))
+  // The peer may still be starting. Status 404 would look like a rejection, or like a missing object in the API.
+  return new MusterError(code, message, { status: code === 'CLUSTER_UNKNOWN_METHOD' ? 503 : status, hint })
 }

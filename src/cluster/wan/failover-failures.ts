@@ -1,7 +1,8 @@
 import type { Clock } from '../../lib/async/clock.js'
-import { errorCode, errorMessage } from '../../lib/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { isAclError } from '../../model/acl/access.js'
 
 /** Only a lookup shows whether a failover works, so a failure that no lookup repeats expires after this many ms. */
 const retentionMs = 60_000
@@ -31,7 +32,7 @@ export class FailoverFailures {
 
   /** @param error undefined if no server has responded */
   onFailure(datacenter: string, token: string, error: unknown): void {
-    const isRejected = errorCode(error)?.startsWith('ACL_') === true
+    const isRejected = isAclError(error)
     const reason = error === undefined ? 'none of its servers responded' : errorMessage(error)
     this.#log.log('warn', 'failed to run a prepared query in another datacenter', `${datacenter} ${isRejected}`, {
       datacenter,

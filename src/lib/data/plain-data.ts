@@ -19,10 +19,6 @@ export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {
 export const without = (fields: Fields, ...names: readonly string[]): Fields =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))
 
-/** Renames top-level keys and preserves their order. Encoders use it where a stored or wire name differs. */
-export const renameKeys = <Value extends object>(value: Value, names: Partial<Record<keyof Value, string>>): Fields =>
-  Object.fromEntries(Object.entries(value).map(([key, field]) => [names[key as keyof Value] ?? key, field]))
-
 /**
  * Deep equality that ignores key order and, like JSON, keys whose value is undefined. Five times faster than
  * `isDeepStrictEqual`, which matters when comparing thousands of entries.

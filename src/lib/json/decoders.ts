@@ -1,5 +1,5 @@
 import { mapValues } from '../data/map-values.js'
-import { fieldsOf, isObject } from '../data/plain-data.js'
+import { fieldsOf, isObject, tryParseJson } from '../data/plain-data.js'
 import { DecodeError, Mismatch, within } from './decode-error.js'
 
 /*
@@ -125,6 +125,16 @@ export const orElse =
 
 /** Treats an invalid value like a missing one. */
 export const ifValid = <Value>(decoder: Decoder<Value>): Decoder<Value | undefined> => orElse(decoder, undefined)
+
+/** Returns undefined if the text is missing, is not JSON, or is rejected. */
+export const tryDecodeJson = <Value>(decoder: Decoder<Value>, text: string | undefined): Value | undefined =>
+  ifValid(decoder)(tryParseJson(text ?? ''))
+
+/** Omits the items that are invalid, and treats anything but a list as empty. */
+export const validItems = <Item>(item: Decoder<Item>): Decoder<readonly Item[]> => {
+  const decodeItem = ifValid(item)
+  return value => (Array.isArray(value) ? value.map(one => decodeItem(one)).filter(one => one !== undefined) : [])
+}
 
 /** Items beyond `maxItems` are ignored. */
 export function list<Item>(item: Decoder<Item>, maxItems = Infinity): Decoder<readonly Item[]> {

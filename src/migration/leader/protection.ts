@@ -1,4 +1,4 @@
-import type { AclAuthorizer, Caller } from '../../model/acl/access.js'
+import { isAclError, type AclAuthorizer, type Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
 import { exposedKinds, exposedNames, protectionAdvice } from '../protection.js'
 import { findExposure, type Exposure } from '../mirror/exposure.js'
@@ -7,7 +7,6 @@ import type { ConsulCache } from '../cache/consul-cache.js'
 import type { Catalog } from '../../catalog/index.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { errorCode } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 
@@ -108,7 +107,7 @@ export class MirrorProtection {
       try {
         permissions.push((await callers.of(secret)).authorizer)
       } catch (error) {
-        if (errorCode(error)?.startsWith('ACL_') !== true) throw error
+        if (!isAclError(error)) throw error
       }
     }
     return permissions

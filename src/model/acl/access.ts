@@ -1,4 +1,5 @@
 import type { NodeBinding } from './node-binding.js'
+import { MusterError } from '../../lib/errors.js'
 
 /** ACL resources with names. A rule applies to one name or to a prefix. */
 export type NamedResource = 'agent' | 'event' | 'key' | 'node' | 'query' | 'service' | 'session'
@@ -87,3 +88,7 @@ export interface RequestedRead {
 export const reservedPrefix = '00000000-0000-0000-0000-0000000000'
 /** Accessor of the anonymous token, which applies to requests without a token. */
 export const anonymousAccessor = `${reservedPrefix}02`
+
+/** Whether a request has failed because of its token or its permissions. */
+export const isAclError = (error: unknown): error is MusterError =>
+  error instanceof MusterError && error.code.startsWith('ACL_')

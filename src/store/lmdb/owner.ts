@@ -3,6 +3,7 @@ import { closeSync, constants, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import { platform } from '../../lib/platform/index.js'
+import { ifValid, number, object, string, tryDecodeJson, type Decoded } from '../../lib/json/decoders.js'
 
 /*
  * Owner records, which lock a data directory for one process and show whether that process is still running.
@@ -12,13 +13,14 @@ import { platform } from '../../lib/platform/index.js'
  * The process that holds a data directory. `boot` (the kernel's boot ID) and `started` (its start time) distinguish it
  * from a later process with the same PID; they are absent if the OS does not provide them.
  */
-export interface Owner {
-  readonly pid: number
+const ownerRecord = object({
+  pid: number,
   /** A random ID, unique to each open of a directory. It is not a credential. */
-  readonly token: string
-  readonly boot?: string
-  readonly started?: string
-}
+  token: string,
+  boot: ifValid(string),
+  started: ifValid(string),
+})
+export type Owner = Decoded<typeof ownerRecord>
 
 /** Process liveness checks; replaced in tests. */
 export interface ProcessTable {
@@ -77,19 +79,7 @@ export function isOwnerAlive(owner: Owner, processes: ProcessTable): boolean {
 }
 
 /** Returns undefined for an invalid record. */
-export function parseOwner(text: string): Owner | undefined {
-  try {
-    const parsed: unknown = JSON.parse(text)
-    if (typeof parsed !== 'object' || parsed === null || !('pid' in parsed) || !('token' in parsed)) return undefined
-    const { pid, token } = parsed
-    if (typeof pid !== 'number' || typeof token !== 'string') return undefined
-    const boot = 'boot' in parsed && typeof parsed.boot === 'string' ? { boot: parsed.boot } : {}
-    const started = 'started' in parsed && typeof parsed.started === 'string' ? { started: parsed.started } : {}
-    return { pid, token, ...boot, ...started }
-  } catch {
-    return undefined
-  }
-}
+export const parseOwner = (text: string): Owner | undefined => tryDecodeJson(ownerRecord, text)
 
 /** Another agent is using the directory. */
 export const lockedError = (directory: string, owner: Owner): MusterError =>

@@ -1,5 +1,6 @@
 import { constants } from 'node:os'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
+import { text } from '../../../lib/json/lenient.js'
 
 /** A port inside a container, and where the engine publishes it on the host. */
 export interface ContainerPort {
@@ -56,9 +57,7 @@ export const composeServiceLabel = 'com.docker.compose.service'
 export const networkOwnerOf = ({ networkMode }: Pick<Container, 'networkMode'>): string | undefined =>
   /^container:(.+)/.exec(networkMode)?.[1]
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
-
-const timeOf = (value: unknown): number => Math.max(Date.parse(textOf(value)) || 0, 0)
+const timeOf = (value: unknown): number => Math.max(Date.parse(text(value)) || 0, 0)
 
 /** Reads the response to an inspect request. Returns undefined unless the container has a process. */
 export function readContainer(id: string, inspected: unknown): Container | undefined {
@@ -68,8 +67,8 @@ export function readContainer(id: string, inspected: unknown): Container | undef
   const state = fieldsOf(State)
   const status = state.Paused === true ? 'paused' : (state.Status ?? (state.Running === true && 'running'))
   if (status !== 'running' && status !== 'paused' && status !== 'stopping') return undefined
-  const variables = (Array.isArray(config.Env) ? config.Env : []).map(line => textOf(line).split(/=(.*)/s, 2))
-  const networkMode = textOf(fieldsOf(HostConfig).NetworkMode)
+  const variables = (Array.isArray(config.Env) ? config.Env : []).map(line => text(line).split(/=(.*)/s, 2))
+  const networkMode = text(fieldsOf(HostConfig).NetworkMode)
   const exposed = fieldsOf(config.ExposedPorts)
   // Podman also lists the ports of the container or pod whose network this one uses.
   const bound = Object.entries(fieldsOf(network.Ports)).filter(
@@ -77,11 +76,11 @@ export function readContainer(id: string, inspected: unknown): Container | undef
   )
   return {
     id,
-    name: textOf(Name).replace(/^\//, '') || id.slice(0, 12),
-    image: textOf(config.Image),
+    name: text(Name).replace(/^\//, '') || id.slice(0, 12),
+    image: text(config.Image),
     labels: selected(Object.entries(fieldsOf(config.Labels)), /^(?:muster\.|SERVICE_|com\.docker\.compose\.service$)/),
     variables: selected(variables, /^SERVICE_/),
-    isOneOff: textOf(fieldsOf(config.Labels)['com.docker.compose.oneoff']).toLowerCase() === 'true',
+    isOneOff: text(fieldsOf(config.Labels)['com.docker.compose.oneoff']).toLowerCase() === 'true',
     networkMode,
     attachments: attachmentsOf(network),
     ports: portsOf({ ...exposed, ...Object.fromEntries(bound) }),
@@ -96,8 +95,8 @@ export function readContainer(id: string, inspected: unknown): Container | undef
 const selected = (pairs: readonly (readonly unknown[])[], keys: RegExp): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pairs.flatMap(([key, value]) =>
-      keys.test(textOf(key)) && typeof value === 'string' && (value !== '' || textOf(key).startsWith('SERVICE_'))
-        ? [[textOf(key), value]]
+      keys.test(text(key)) && typeof value === 'string' && (value !== '' || text(key).startsWith('SERVICE_'))
+        ? [[text(key), value]]
         : [],
     ),
   )
@@ -108,7 +107,7 @@ function attachmentsOf(settings: Fields): readonly Attachment[] {
   return (named.length > 0 ? named : [['bridge', settings] as const])
     .map(([network, value]) => {
       const { IPAddress, GlobalIPv6Address } = fieldsOf(value)
-      return { network, ipv4: textOf(IPAddress), ipv6: textOf(GlobalIPv6Address) }
+      return { network, ipv4: text(IPAddress), ipv6: text(GlobalIPv6Address) }
     })
     .filter(({ ipv4, ipv6 }) => ipv4 !== '' || ipv6 !== '')
 }
@@ -119,7 +118,7 @@ const portsOf = (ports: Fields): readonly ContainerPort[] =>
       port: Number.parseInt(key, 10),
       protocol: key.split('/')[1] ?? 'tcp',
       bindings: objectsOf(bindings)
-        .map(({ HostIp, HostPort }) => ({ address: textOf(HostIp), port: Number(HostPort) }))
+        .map(({ HostIp, HostPort }) => ({ address: text(HostIp), port: Number(HostPort) }))
         .filter(({ port }) => port > 0),
     }))
     .filter(({ port }) => port > 0)
@@ -130,12 +129,12 @@ function healthOf(config: Fields, state: Fields): HealthcheckState | undefined {
   const { Test: test, Retries } = fieldsOf(config.Healthcheck)
   const isConfigured = Array.isArray(test) && test.length > 0 && test[0] !== 'NONE'
   // Podman's status is '' before the first run.
-  const status = textOf(Status) || (isConfigured ? 'starting' : 'none')
+  const status = text(Status) || (isConfigured ? 'starting' : 'none')
   if (status === 'none') return undefined
   const log = objectsOf(Log)
   return {
     status,
-    output: textOf(log.at(-1)?.Output).trim(),
+    output: text(log.at(-1)?.Output).trim(),
     probes: log.map(({ Start, ExitCode }) => ({ at: timeOf(Start), hasPassed: ExitCode === 0 })),
     retries: typeof Retries === 'number' && Retries > 0 ? Retries : 3,
   }
@@ -146,7 +145,7 @@ const firstRealTimeSignal = 34
 
 /** Reads a signal as engines write it: `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. */
 export function signalNumber(value: unknown): number | undefined {
-  const name = (typeof value === 'number' ? String(value) : textOf(value)).toUpperCase().replace(/^SIG/, '')
+  const name = (typeof value === 'number' ? String(value) : text(value)).toUpperCase().replace(/^SIG/, '')
   if (/^\d+$/.test(name)) return Number(name) || undefined
   if (/^RTMIN(?:\+\d+)?$/.test(name)) return firstRealTimeSignal + Number(name.slice('RTMIN'.length))
   return Object.entries(constants.signals).find(([known]) => known === `SIG${name}`)?.[1]

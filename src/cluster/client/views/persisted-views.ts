@@ -13,7 +13,7 @@ import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { RemoteTokenResolver } from '../token-resolver.js'
 import { decodeViewsFile, encodeViewsFile, maxViewsFileBytes, type ViewsFile } from './views-file.js'
 import { maxRestoredAgeMs } from './views-types.js'
-import { Views } from './views.js'
+import type { Views } from './views.js'
 
 /*
  * DNS views are filtered by the agent's DNS token, so the file also holds that token's permissions as a server last

@@ -1,7 +1,7 @@
 import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { PermissionWatch } from '../../../acl/store/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../catalog/index.js'
-import type { Caller } from '../../../model/acl/access.js'
+import { isAclError, type Caller } from '../../../model/acl/access.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { FanOutPacer, minPacedReceivers } from '../../../lib/async/fan-out-pacer.js'
@@ -349,5 +349,5 @@ const unfiltered: Visibility = { aclFingerprint: '', caller: undefined }
 
 /** Swallows ACL errors and rethrows all others. */
 function ignoreAclError(error: unknown): undefined {
-  if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) throw error
+  if (!isAclError(error)) throw error
 }

@@ -155,7 +155,7 @@ export const encodeDeniedView = ({ kind, name, fingerprint }: ViewId): object =>
 const updateFields = object({
   ...viewFields,
   filtered: marker,
-  refused: optional(boolean),
+  isDenied: renamed('refused', optional(boolean)),
   from: optional(number),
   rows: anything,
   remove: items(string, maxRows),
@@ -172,9 +172,9 @@ const rowsOf = (exact: boolean): Decoder<readonly ViewRow[]> =>
   }, maxRows)
 
 export function viewUpdate(value: unknown): ViewUpdate {
-  const { filtered = false, refused, from, rows, remove, ...id } = updateFields(value)
-  const header = { ...id, isFiltered: filtered, isDenied: refused ?? false }
-  if (refused !== undefined) return { ...header, from: undefined, rows: [], remove: [] }
+  const { filtered = false, isDenied, from, rows, remove, ...id } = updateFields(value)
+  const header = { ...id, isFiltered: filtered, isDenied: isDenied ?? false }
+  if (isDenied !== undefined) return { ...header, from: undefined, rows: [], remove: [] }
   const decodedRows = decodeMember(rowsOf(isExact(id.kind)), rows, 'rows')
   return { ...header, from, rows: decodedRows, remove: from === undefined ? [] : remove }
 }

@@ -1,5 +1,14 @@
 import path from 'node:path'
-import { fieldsOf, tryParseJson } from '../../../lib/data/plain-data.js'
+import {
+  anything,
+  ifValid,
+  list,
+  object,
+  oneOf,
+  string,
+  tryDecodeJson,
+  validItems,
+} from '../../../lib/json/decoders.js'
 import { formatOf } from '../../read/listing.js'
 import type { ConfigFormat } from '../../read/syntax/index.js'
 import { removalRecordKey } from '../removals/removal-record.js'
@@ -25,6 +34,15 @@ export interface PreviousSettings {
   readonly paths?: readonly string[] | undefined
 }
 
+const settingsFile = object({ path: string, format: oneOf('json', 'hcl'), text: string })
+const settingsRecord = object({
+  files: list(settingsFile),
+  exposure: anything,
+  setup: ifValid(oneOf(...setups)),
+  missing: validItems(settingsFile),
+  paths: ifValid(list(string)),
+})
+
 /**
  * Returns the record in `stored`, or undefined at a first start. Earlier releases persisted only each file's last valid
  * version, which is used if the record is missing.
@@ -37,26 +55,11 @@ export function readPreviousSettings(
 ): PreviousSettings | undefined {
   if (stored.size === 0) return undefined
   const record = stored.get(previousSettingsKey)
-  if (record !== undefined) {
-    const { files, exposure, setup, missing, paths } = fieldsOf(tryParseJson(record))
-    if (!Array.isArray(files) || !files.every(isFile)) return undefined
-    return {
-      files,
-      exposure,
-      setup: setups.find(one => one === setup),
-      missing: Array.isArray(missing) ? missing.filter(isFile) : [],
-      paths: Array.isArray(paths) && paths.every(one => typeof one === 'string') ? paths : undefined,
-    }
-  }
+  if (record !== undefined) return tryDecodeJson(settingsRecord, record)
   const rank = (file: string): number =>
     roots.findIndex(root => [path.resolve(file), path.resolve(file, '..')].includes(path.resolve(root)))
   const files = [...stored]
     .filter(([file]) => file !== removalRecordKey)
     .map(([file, text]) => ({ path: file, format: formatOf(file, forced) ?? 'json', text }))
   return { files: files.sort((a, b) => rank(a.path) - rank(b.path) || (a.path < b.path ? -1 : 1)) }
-}
-
-function isFile(value: unknown): value is PreviousSettings['files'][number] {
-  const { path: file, format, text } = fieldsOf(value)
-  return typeof file === 'string' && typeof text === 'string' && (format === 'json' || format === 'hcl')
 }

@@ -1,5 +1,5 @@
-import { MusterError } from '../../../lib/errors.js'
 import type { AgentDnsJson } from '../../../model/api/dns.js'
+import { isAclError } from '../../../model/acl/access.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
@@ -80,7 +80,7 @@ async function describeDns({ settings, callers, lookupDns }: RouteDeps, { query 
       },
     } satisfies AgentDnsJson)
   } catch (error) {
-    if (!(error instanceof MusterError && error.code.startsWith('ACL_'))) throw error
+    if (!isAclError(error)) throw error
     return json({ ...summary, Token: { Valid: false, AccessorID: '', DeniedServices: [], DeniedNodes: [] } })
   }
 }

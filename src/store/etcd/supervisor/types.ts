@@ -120,5 +120,5 @@ export interface DiscardOptions {
 export interface KnownPeer {
   readonly name: string
   readonly peerUrls: readonly string[]
-  readonly previousUrls?: readonly string[]
+  readonly previousUrls?: readonly string[] | undefined
 }

@@ -1,4 +1,4 @@
-import { isObject, renameKeys } from '../../../../lib/data/plain-data.js'
+import { encode, object, oneOf, renamed, string, tryDecodeJson, type Decoded } from '../../../../lib/json/decoders.js'
 
 /*
  * The stored form of the read lease.
@@ -15,27 +15,18 @@ export interface ServerRun {
  * the lease expires. `released`: no server. `broken`: another server stopped waiting for the holder, whose lease is
  * running out.
  */
-export interface LeaseRecord extends ServerRun {
-  readonly state: 'held' | 'released' | 'broken'
+const leaseRecord = object({
+  state: oneOf('held', 'released', 'broken'),
+  instance: string,
+  /** Stored under the name that earlier releases read. */
+  runId: renamed('life', string),
   /** Where the other servers reach the holder. */
-  readonly address: string
-}
+  address: string,
+})
+export type LeaseRecord = Decoded<typeof leaseRecord>
 
-/** Encodes a record as JSON. `runId` is stored as `life`, the name that earlier releases read. */
-export const encodeRecord = (record: LeaseRecord): Buffer =>
-  Buffer.from(JSON.stringify(renameKeys(record, { runId: 'life' })))
+export const encodeRecord = (record: LeaseRecord): Buffer => Buffer.from(JSON.stringify(encode(leaseRecord, record)))
 
 /** Treats an unreadable record as a broken lease with an unknown holder, so servers wait it out and continue. */
-export function decodeRecord(bytes: Uint8Array): LeaseRecord {
-  const unreadable: LeaseRecord = { state: 'broken', instance: '', runId: '', address: '' }
-  try {
-    const parsed: unknown = JSON.parse(Buffer.from(bytes).toString())
-    if (!isObject(parsed)) return unreadable
-    const { state, instance, life: runId, address } = parsed
-    if (state !== 'held' && state !== 'released' && state !== 'broken') return unreadable
-    if (typeof instance !== 'string' || typeof runId !== 'string' || typeof address !== 'string') return unreadable
-    return { state, instance, runId, address }
-  } catch {
-    return unreadable
-  }
-}
+export const decodeRecord = (bytes: Uint8Array): LeaseRecord =>
+  tryDecodeJson(leaseRecord, Buffer.from(bytes).toString()) ?? { state: 'broken', instance: '', runId: '', address: '' }

@@ -1,8 +1,9 @@
 import { join } from 'node:path'
 import { removeFileSync, replaceFileSync } from '../../../../lib/fs/durable-files.js'
-import { isObject, isString, isStringArray, type Fields } from '../../../../lib/data/plain-data.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
+import { ifValid, list, object, renamed, string, tryDecodeJson, validItems } from '../../../../lib/json/decoders.js'
 import type { KnownPeer } from '../types.js'
+import { unlessThrows } from '../../../../lib/errors.js'
 
 /*
  * Reads and writes `members.json`, the agent's copy of the etcd member list, which is available before etcd starts. The
@@ -11,21 +12,18 @@ import type { KnownPeer } from '../types.js'
 
 const membersPath = (directory: string): string => join(directory, 'members.json')
 
+const knownPeer = object({
+  name: string,
+  peerUrls: list(string),
+  previousUrls: renamed('formerUrls', ifValid(list(string))),
+})
+
 /** Reads the persisted member list; empty if the file is missing or unreadable. */
-export function readMembers(directory: string): readonly KnownPeer[] {
-  try {
-    const parsed: unknown = JSON.parse(readSmallFile(membersPath(directory)) ?? '[]')
-    return Array.isArray(parsed)
-      ? parsed.filter(isPeer).map(({ name, peerUrls, formerUrls: previousUrls }) => ({
-          name,
-          peerUrls,
-          ...(isStringArray(previousUrls) && { previousUrls }),
-        }))
-      : []
-  } catch {
-    return []
-  }
-}
+export const readMembers = (directory: string): readonly KnownPeer[] =>
+  tryDecodeJson(
+    validItems(knownPeer),
+    unlessThrows(() => readSmallFile(membersPath(directory))),
+  ) ?? []
 
 /** Replaces the file atomically. */
 export function writeMembers(directory: string, members: readonly KnownPeer[]): void {
@@ -63,6 +61,3 @@ export function withPreviousUrls(
 export const removeMembersFile = (directory: string): void => {
   removeFileSync(membersPath(directory))
 }
-
-const isPeer = (value: unknown): value is KnownPeer & Fields =>
-  isObject(value) && isString(value.name) && isStringArray(value.peerUrls)
