@@ -275,11 +275,11 @@ export class ApiClient implements AgentClient {
       return new MusterError('CLI_UNREACHABLE', message, { cause: error, hint })
     }
     if (errorCode(error) === 'HPE_INVALID_CONSTANT') return otherProgramError(endpoint, 'its response is not HTTP')
-    const isNotListening = ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')
+
     const hasDefaultPort = target.kind === 'tcp' && [80, 443].includes(target.port)
     return new MusterError(
       'CLI_UNREACHABLE',
-      isNotListening
+      isNotListening(error)
         ? `no agent answers at ${endpoint}`
         : `the agent at ${endpoint} cannot be reached: ${error.message}`,
       {
@@ -301,3 +301,6 @@ async function dialTls({ ca, pair, serverName, verify }: ClientSettings['tls']):
   const { systemCas } = await import('../../lib/tls/index.js')
   return { ca: [...(ca ?? systemCas())], ...pair, serverName, rejectUnauthorized: verify }
 }
+
+/** Whether a connection has failed because no process listens at its address. */
+export const isNotListening = (error: unknown): boolean => ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')

@@ -4,6 +4,7 @@ import { boolFlag, flagIsSet, flagValue, intFlag, stringFlag, type ParsedFlags }
 import { timerDelay } from '../../lib/async/clock.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { failureOf, startChild } from '../../lib/process/child.js'
+import { meansEndedSession } from '../../model/acl/rejection-texts.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -219,8 +220,7 @@ async function tryAcquire(lock: DistributedLock, { renew }: LockSession, signal:
     return await lock.acquire(signal)
   } catch (error) {
     // A write can find that the session has ended before the next renewal does. That renewal aborts the signal.
-    if (errorMessage(error).includes('invalid session'))
-      await withTimeout(signal, responseTimeout, renew).catch(() => false)
+    if (meansEndedSession(errorMessage(error))) await withTimeout(signal, responseTimeout, renew).catch(() => false)
     if (signal.aborted) return false
     throw error
   }

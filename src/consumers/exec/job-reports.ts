@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { meansEndedSession } from '../../model/acl/rejection-texts.js'
 import type { KvEntryJson } from '../../model/api/data.js'
 import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -102,6 +103,6 @@ export class JobReports {
 
 /** Whether a retry may succeed. An invalid session is permanent. */
 const isRetryable = ({ status, body }: InProcessResponse): boolean =>
-  (status >= 500 && !body.includes('invalid session')) || status === 429
+  (status >= 500 && !meansEndedSession(body)) || status === 429
 
 const jobOverError = (reason: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${reason}`)

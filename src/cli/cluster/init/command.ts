@@ -8,7 +8,7 @@ import { errorCode, errorMessage, MusterError } from '../../../lib/errors.js'
 import { removeFileSync } from '../../../lib/fs/durable-files.js'
 import { flagValue, stringFlag } from '../../../lib/process/flags.js'
 import { initFileName, initProof, initRoute, type InitPlan } from '../../../model/cluster-init.js'
-import { ApiClient } from '../../api/client.js'
+import { ApiClient, isNotListening } from '../../api/client.js'
 import { clientFlags } from '../../api/client-settings.js'
 import type { LocalCredential } from '../../api/local-credential.js'
 import { SavedTokens } from '../../api/saved-token.js'
@@ -62,7 +62,7 @@ export const command: CliCommand = {
 }
 
 function withoutAgent(error: unknown): never {
-  if (!(error instanceof MusterError) || !error.message.startsWith('no agent')) throw error
+  if (!(error instanceof MusterError) || error.code !== 'CLI_UNREACHABLE' || !isNotListening(error.cause)) throw error
   throw new MusterError(error.code, error.message, {
     hint: 'start it with "systemctl start muster" or "muster agent -config-dir=DIR -data-dir=DIR", or specify its -http-addr',
   })
