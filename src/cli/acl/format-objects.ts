@@ -83,14 +83,16 @@ export const roleEntry = (role: RoleJson, withMeta: boolean): readonly string[] 
   ].map(indented),
 ]
 
+const unlessEmpty = (text = ''): string | undefined => text || undefined
+
 export const authMethodLines = (method: AuthMethodJson, withMeta: boolean): readonly string[] => [
   ...lines(15, [
     ['Name', method.Name],
     ['Type', method.Type],
-    ['DisplayName', method.DisplayName || undefined],
+    ['DisplayName', unlessEmpty(method.DisplayName)],
     ['Description', method.Description ?? ''],
-    ['MaxTokenTTL', method.MaxTokenTTL || undefined],
-    ['TokenLocality', method.TokenLocality || undefined],
+    ['MaxTokenTTL', unlessEmpty(method.MaxTokenTTL)],
+    ['TokenLocality', unlessEmpty(method.TokenLocality)],
     ...metaPairs(method, withMeta),
   ]),
   'Config:',
@@ -101,7 +103,7 @@ export const authMethodEntry = (method: AuthMethodJson, withMeta: boolean): read
   `${method.Name}:`,
   ...lines(15, [
     ['Type', method.Type],
-    ['DisplayName', method.DisplayName || undefined],
+    ['DisplayName', unlessEmpty(method.DisplayName)],
     ['Description', method.Description ?? ''],
     ...metaPairs(method, withMeta),
   ]).map(indented),

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { unlessThrows } from '../../lib/errors.js'
 import { replaceSecretFile } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
@@ -56,11 +57,7 @@ export class SavedTokens {
 
 /** The directory may be another user's, so the file may be a pipe or a device. */
 function readNodeId(dataDir: string): string | undefined {
-  try {
-    return readSmallFile(path.join(dataDir, 'node-id'), maxNodeIdBytes)?.trim()
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => readSmallFile(path.join(dataDir, 'node-id'), maxNodeIdBytes)?.trim())
 }
 
 /** `sudo -E`, and sudo on macOS, leave root with the home of another user, where it must not create directories. */

@@ -85,5 +85,5 @@ function failureOf(response: AgentResponse): MusterError {
     })
   const { hint } = unexpected(response)
   const message = `the agent has not joined: ${printable(response.body.trim())}`
-  return new MusterError('CLI_ANSWER', message, { ...(hint !== undefined && { hint }) })
+  return new MusterError('CLI_ANSWER', message, { hint })
 }

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { Diagnostic, Settings, Validation } from '../../config/index.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { errorCode, MusterError, unlessThrows } from '../../lib/errors.js'
 import { stringFlag, type FlagSpec } from '../../lib/process/flags.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
 
@@ -54,13 +54,7 @@ const tlsFilesOf = ({ tls, etcd, mirror }: Settings): readonly string[] => [
   ...[tls.https, tls.internalRpc, etcd].flatMap(one => [one.caFile, one.certFile, one.keyFile]),
 ]
 
-function ownerOf(dataDir: string): number | undefined {
-  try {
-    return fs.statSync(dataDir).uid
-  } catch {
-    return undefined
-  }
-}
+const ownerOf = (dataDir: string): number | undefined => unlessThrows(() => fs.statSync(dataDir).uid)
 
 function isDenied(file: string): boolean {
   try {

@@ -5,7 +5,7 @@ import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { objectsOf, tryParseJson } from '../../lib/data/plain-data.js'
-import { errorMessage, MusterError } from '../../lib/errors.js'
+import { errorMessage, MusterError, unlessThrows } from '../../lib/errors.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 import { printable } from '../../lib/text/printable.js'
 import { deployLockPrefix as prefix } from '../../model/lock-keys.js'
@@ -144,9 +144,5 @@ async function heldError({ client, stop }: LockDeps, { value, session }: KvPair)
 
 /** The user of a container may have no name. */
 function userName(): string {
-  try {
-    return os.userInfo().username
-  } catch {
-    return 'an unknown user'
-  }
+  return unlessThrows(() => os.userInfo().username) ?? 'an unknown user'
 }

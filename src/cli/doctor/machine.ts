@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { errorMessage } from '../../lib/errors.js'
+import { errorMessage, unlessThrows } from '../../lib/errors.js'
 import { openFileLimit } from '../../lib/process/open-file-limit.js'
 import { platform } from '../../lib/platform/index.js'
 import { systemdOutput } from './system-output.js'
@@ -81,11 +81,7 @@ export function examineFileLimits(): readonly DoctorResult[] {
 
 /** Returns 0 for another user's process, which only root can inspect. */
 function openFiles(pid: string): number {
-  try {
-    return fs.readdirSync(`/proc/${pid}/fd`).length
-  } catch {
-    return 0
-  }
+  return unlessThrows(() => fs.readdirSync(`/proc/${pid}/fd`).length) ?? 0
 }
 
 const agentProcesses = (): readonly string[] =>

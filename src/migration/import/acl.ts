@@ -4,7 +4,7 @@ import { readRules, readStoredRules, ruleText } from '../../policy/index.js'
 import { anonymousAccessor, reservedPrefix } from '../../model/acl/access.js'
 import { nameVariable, tokenSecrets } from '../index.js'
 import { text } from '../../lib/json/lenient.js'
-import { MusterError } from '../../lib/errors.js'
+import { MusterError, unlessThrows } from '../../lib/errors.js'
 import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
@@ -58,13 +58,8 @@ const writeById =
     else await client.put(`${path}/${existing.id}`, {}, { ...content, ID: existing.id })
   }
 
-function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined {
-  try {
-    return parse(rules)
-  } catch {
-    return undefined
-  }
-}
+const parsed = (parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined =>
+  unlessThrows(() => parse(rules))
 
 /** Rewrites stored rules that muster would reject in a new policy. Undefined if they are valid or cannot be parsed. */
 const rewrittenRules = (rules: string): string | undefined =>

@@ -1,5 +1,6 @@
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
+import { unlessThrows } from '../../../lib/errors.js'
 import type { RouteDeps } from '../../deps.js'
 import { isLocalToken } from '../../request/acl-bodies.js'
 import type { Operation } from '../../route.js'
@@ -51,9 +52,5 @@ export function aclHomes({ settings, catalog }: Pick<RouteDeps, 'settings' | 'ca
 
 /** Whether a body describes a local token. An invalid body counts as local, so that the handler reports the error. */
 function isLocal(body: Buffer): boolean {
-  try {
-    return isLocalToken(body)
-  } catch {
-    return true
-  }
+  return unlessThrows(() => isLocalToken(body)) ?? true
 }

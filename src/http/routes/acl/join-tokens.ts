@@ -66,7 +66,7 @@ export const aclJoinTokenRoutes = (deps: RouteDeps): readonly Route[] => [
 ]
 
 const invalid = (message: string, hint?: string): MusterError =>
-  new MusterError('JOIN_TOKEN_INVALID', message, { status: 400, ...(hint !== undefined && { hint }) })
+  new MusterError('JOIN_TOKEN_INVALID', message, { status: 400, hint })
 
 /** 0 means no limit. */
 function limitsOf(body: DecodedFields<typeof fields>): { readonly ttl: number; readonly uses: number } {

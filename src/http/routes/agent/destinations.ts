@@ -105,7 +105,7 @@ class OwnReads implements InstanceReads {
 /** @throws MusterError with the status and the text of a failed read */
 function bodyOf({ status, body, hint }: InternalResponse): string {
   if (status === 200) return body
-  throw new MusterError('HTTP_READ_FAILED', body, { status, ...(hint !== undefined && { hint }) })
+  throw new MusterError('HTTP_READ_FAILED', body, { status, hint })
 }
 
 const instancesIn = (list: string): Promise<readonly InstanceData[]> =>
