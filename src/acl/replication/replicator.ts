@@ -16,7 +16,7 @@ import {
   type ListedObject,
 } from './replicated-objects.js'
 import type { ReplicatedKind } from '../../catalog/acl/replication-state.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 /** An HTTP response from the primary datacenter. `index` is `X-Consul-Index`. */
 export interface PrimaryResponse {

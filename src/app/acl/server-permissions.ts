@@ -9,7 +9,7 @@ import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { isObject } from '../../lib/data/plain-data.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 /** Timeout for the primary datacenter. Short, because a client request waits for it. */
 const responseTimeoutMs = 3000

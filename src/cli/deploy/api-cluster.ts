@@ -35,7 +35,7 @@ import type { Io } from '../output/io.js'
 import { groupText } from '../status/lines.js'
 import { requestStatus } from '../status/request.js'
 import { waitForStatus } from '../status/wait.js'
-import { isAclRejection } from '../../model/acl/rejection-texts.js'
+import { isAclRejection } from '../../model/api/error-texts.js'
 
 /** Each list of the status holds 1,000 entries, and one host can have 16 in each. */
 const hostsPerRequest = 50

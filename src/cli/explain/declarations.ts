@@ -6,7 +6,7 @@ import type { DnsVerdictJson } from '../../model/api/dns.js'
 import type { ApiClient } from '../api/client.js'
 import { tryReadOrigins } from '../../api-client/origins.js'
 import { optional } from './optional.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 /** An outage must not hold up the rest of the explanation. */
 const timeoutMs = 2000

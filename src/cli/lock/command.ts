@@ -4,7 +4,7 @@ import { boolFlag, flagIsSet, flagValue, intFlag, stringFlag, type ParsedFlags }
 import { timerDelay } from '../../lib/async/clock.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { failureOf, startChild } from '../../lib/process/child.js'
-import { meansEndedSession } from '../../model/acl/rejection-texts.js'
+import { meansEndedSession } from '../../model/api/error-texts.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'

@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import { drainLockKey } from '../../model/lock-keys.js'
 import type { Target } from './target.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 export const hiddenInstances = (what: string): MusterError =>
   new MusterError('CLI_HIDDEN', `ACLs hide some or all of ${what} from the token`, { status: 403 })

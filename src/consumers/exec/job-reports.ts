@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { meansEndedSession } from '../../model/acl/rejection-texts.js'
+import { meansEndedSession } from '../../model/api/error-texts.js'
 import type { KvEntryJson } from '../../model/api/data.js'
 import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { sameName } from '../../lib/text/same-name.js'

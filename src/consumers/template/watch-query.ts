@@ -7,7 +7,7 @@ import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery } from '../watch/index.js'
 import type { Input, QueryFailure, TemplateQueryResult } from './input.js'
 import type { TemplateQuery } from './queries/query.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 export interface TemplateApiResponse {
   readonly status: number

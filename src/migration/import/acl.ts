@@ -8,7 +8,7 @@ import { MusterError, unlessThrows } from '../../lib/errors.js'
 import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
-import { meansUnknownToken } from '../../model/acl/rejection-texts.js'
+import { meansUnknownToken } from '../../model/api/error-texts.js'
 
 /*
  * Imports ACL objects. Links are by name because each cluster assigns its own IDs. Tokens keep their accessor and

@@ -17,7 +17,7 @@ import type { Io } from '../../output/io.js'
 import { readInitTokens, writeInitFile } from './init-file.js'
 import { joinInstructions } from './join-instructions.js'
 import { createOwnTokens } from './own-tokens.js'
-import { isAclRejection } from '../../../model/acl/rejection-texts.js'
+import { isAclRejection } from '../../../model/api/error-texts.js'
 
 const pollMs = 25
 const restartTimeoutMs = 60_000
