@@ -1,7 +1,7 @@
 import type { StoreChange, Revision } from '../../store/index.js'
 import { changedKey, type Table } from './table.js'
 
-/** Markers of one kind, by name. They are keys without values, where only presence or the last write revision matters. */
+/** Markers of one kind, by name: keys without values, where only presence or the last write revision matters. */
 export class MarkTable implements Table {
   readonly prefix: string
   readonly #marks = new Map<string, Revision>()

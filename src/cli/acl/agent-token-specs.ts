@@ -6,6 +6,7 @@ import type { LinksJson, PolicyJson, TokenJson } from '../../model/api/acl.js'
 import type { ApiClient } from '../api/client.js'
 import { withAddedLinks } from './added-links.js'
 import { putObject } from './api.js'
+import { meansNameTaken } from '../../model/api/error-texts.js'
 
 /** One of the tokens that an agent needs under a default policy of deny. */
 export interface AgentTokenSpec {
@@ -102,5 +103,5 @@ async function ensurePolicy(client: ApiClient, policy: PolicySpec): Promise<void
   if ((await client.request('GET', `/v1/acl/policy/name/${policy.Name}`)).status === 200) return
   const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(policy)))
   // A concurrent run for another agent may have created it.
-  if (response.status !== 200 && !response.body.includes('already exists')) throw unexpected(response)
+  if (response.status !== 200 && !meansNameTaken(response.body)) throw unexpected(response)
 }

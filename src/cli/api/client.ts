@@ -16,6 +16,7 @@ import { describeResponse, isInDoubt, isOtherProgram, otherProgramError } from '
 import { SavedTokens, type SavedToken } from './saved-token.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
+import { meansNoToken } from '../../model/api/error-texts.js'
 
 interface DialOptions {
   readonly body?: RequestBody | undefined
@@ -191,12 +192,7 @@ export class ApiClient implements AgentClient {
     const hint = response.headers['x-muster-hint']
     if (saved !== undefined && response.statusCode === 403 && typeof hint === 'string')
       response.headers['x-muster-hint'] = `${hint} (the token is from ${saved.file})`
-    if (
-      local === 'unreadable'
-      && isLocalPath
-      && typeof hint === 'string'
-      && hint.startsWith('a request without a token')
-    )
+    if (local === 'unreadable' && isLocalPath && typeof hint === 'string' && meansNoToken(hint))
       response.headers['x-muster-hint'] = `${hint}, or run this command as root or as the agent's user`
     return response
   }

@@ -2,8 +2,7 @@ import { objectsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
 import { lockKey, responseDeadline } from './types.js'
-
-const suggestedRule = /\b(?:session|key) "(?:[^"\\]|\\.)*" \{ policy = "(?:read|write)" \}/
+import { lockRuleIn } from '../../model/api/error-texts.js'
 
 /**
  * The hint of a denial has the rule for one request. Returns the error with the rules for the whole lock in its place.
@@ -17,7 +16,7 @@ export async function withLockRules(
 ): Promise<unknown> {
   if (!(error instanceof MusterError) || error.status !== 403) return error
   const { code, message, status, hint = '' } = error
-  const [suggested] = suggestedRule.exec(hint) ?? []
+  const suggested = lockRuleIn(hint)
   if (suggested === undefined) return error
   // Imported lazily, because only a denial needs the policy modules.
   const { ruleFor } = await import('../../policy/index.js')

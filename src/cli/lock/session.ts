@@ -8,12 +8,10 @@ import { pause } from '../../lib/async/pause.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { lockDelayMs, responseDeadline, responseTimeout } from './types.js'
+import { minimumTtlIn } from '../../model/api/error-texts.js'
 
 /** A session is renewed every half TTL. */
 const defaultTimes = { ttlSeconds: 15, lockDelayMs }
-
-/** Finds `session_ttl_min` in the error for a TTL that is too short. A token may be unable to read that setting. */
-const minimumTtl = /Invalid Session TTL '\d+', must be between \[([\w.]+)=/
 
 /** A session that is renewed until it is closed. `lost` is aborted if the servers invalidate it. */
 export interface LockSession {
@@ -49,7 +47,7 @@ export async function createSession(
   const create = (TTL: string) =>
     client.request('PUT', '/v1/session/create', {}, JSON.stringify({ ...body, TTL }), signal)
   let response = await create(`${times.ttlSeconds}s`)
-  const [, minimum] = (response.status === 200 ? null : minimumTtl.exec(response.body)) ?? []
+  const minimum = response.status === 200 ? undefined : minimumTtlIn(response.body)
   if (minimum !== undefined) response = await create(minimum)
   const { ID: id } = jsonOf<{ ID: string }>(response)
   const lost = new AbortController()

@@ -3,6 +3,7 @@ import { text } from '../../lib/json/lenient.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { noNodesError, putToConsul, queryConsul, rowsOf, type ConsulApi } from '../mirror/consul-client.js'
 import type { ExportInput } from './plan.js'
+import { meansUnknownMember } from '../../model/api/error-texts.js'
 
 /** Serf's numbers for alive and leaving. */
 const runningStatuses: readonly unknown[] = [1, 2]
@@ -32,6 +33,6 @@ export async function pruneMember(api: ConsulApi, name: string, closed: AbortSig
     return undefined
   } catch (error) {
     const reason = errorMessage(error)
-    return errorCode(error) === 'MIRROR_UNREACHABLE' || reason.includes('No node found') ? undefined : reason
+    return errorCode(error) === 'MIRROR_UNREACHABLE' || meansUnknownMember(reason) ? undefined : reason
   }
 }

@@ -7,6 +7,7 @@ import { putToConsul, queryConsul, rowsOf, runTransaction, type ConsulApi } from
 import { exporterOf, markKey } from './mark.js'
 import type { NodeUpdate } from './operations.js'
 import { inTransactions, type UpdatePart } from './transactions.js'
+import { meansStaleIndex } from '../../model/api/error-texts.js'
 
 /** A change that Consul rejected. Its text may name a node or service. */
 export interface Rejection {
@@ -108,7 +109,7 @@ export class CopyWriter {
       const { node, changes } = part.now
       const [reason] = [...required, ...changes.flat()].flatMap(operation => reasons.get(operation) ?? [])
       // Another writer has changed the node, which the next round sees.
-      if (reason?.endsWith('index is stale') === true) this.#indexes.delete(node.toLowerCase())
+      if (reason !== undefined && meansStaleIndex(reason)) this.#indexes.delete(node.toLowerCase())
       else if (reason !== undefined) rejections.push({ node, reason })
       return hasFailed(required)
         ? []

@@ -4,6 +4,7 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
 import { kvPairs, kvWrite, type KvPair } from '../../api-client/kv.js'
+import { meansInvalidKeyName } from '../../model/api/error-texts.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {
@@ -46,7 +47,7 @@ async function pairsAt(client: AgentClient, name: string): Promise<readonly KvPa
   try {
     return await kvPairs(client, name, isFolder ? { recurse: '' } : {})
   } catch (error) {
-    if (!/invalid key name/i.test(errorMessage(error))) throw error
+    if (!meansInvalidKeyName(errorMessage(error))) throw error
     return (await kvPairs(client, '', { recurse: '' })).filter(({ key }) =>
       isFolder ? key.startsWith(name) : key === name,
     )

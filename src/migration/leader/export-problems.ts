@@ -8,6 +8,7 @@ import type { Problem, ProblemCode } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { Caller } from '../../model/acl/access.js'
 import { countWithNames } from '../../lib/text/count-with-names.js'
+import { meansPermissionDenied } from '../../model/api/error-texts.js'
 
 export interface ExportState {
   /** Of Consul. */
@@ -78,7 +79,7 @@ type DescribeNodes = (names: readonly string[]) => string
 
 function* denials({ rejections, diverging, pruneError }: ExportResult, nodes: DescribeNodes): Iterable<Finding> {
   if (rejections.length > 0) {
-    const isDenied = rejections.some(({ reason }) => reason.includes('Permission denied'))
+    const isDenied = rejections.some(({ reason }) => meansPermissionDenied(reason))
     const cause = `Consul ${isDenied ? 'denies' : 'rejects'} changes to ${nodes([...new Set(rejections.map(one => one.node))])}`
     yield ['export-failing', cause, isDenied ? writeHint : "the log has Consul's reason"]
   }

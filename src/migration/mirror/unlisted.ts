@@ -1,6 +1,7 @@
 import type { Fields } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { maxOperations, runTransaction, type ConsulApi } from './consul-client.js'
+import { meansInvalidKeyInTransaction, meansMissingEntry } from '../../model/api/error-texts.js'
 
 export interface RoundResult {
   /** `left` counts the objects that were skipped because this cluster manages them. */
@@ -66,10 +67,10 @@ async function existingIn<Row extends Unlisted>(
       batch.map(({ operation }) => operation),
       closing,
     )
-    const absent = new Set(errors.filter(({ reason }) => reason.endsWith("doesn't exist")).map(({ index }) => index))
+    const absent = new Set(errors.filter(({ reason }) => meansMissingEntry(reason)).map(({ index }) => index))
     return batch.filter((_, index) => !absent.has(index))
   } catch (error) {
-    if (!errorMessage(error).includes('Invalid key in transaction')) throw error
+    if (!meansInvalidKeyInTransaction(errorMessage(error))) throw error
     if (batch.length === 1) return batch
     const present: Row[] = []
     for (const row of batch) present.push(...(await existingIn(api, [row], closing)))
