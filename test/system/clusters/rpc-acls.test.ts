@@ -61,9 +61,9 @@ const expected: Readonly<Record<string, Expected>> = {
   'member/restart': {
     gets: 'refused',
     requires: 'node:write evil',
-    body: evil => ({ ...evil, grace: 1, leaves: false }),
+    body: evil => ({ ...evil, info: evil, grace: 1, leaves: false }),
   },
-  'member/leave': { gets: 'refused', requires: 'node:write evil', body: evil => evil },
+  'member/leave': { gets: 'refused', requires: 'node:write evil', body: evil => ({ ...evil, info: evil }) },
   'member/list': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1' }) },
   'member/standing': open,
   'member/witness': { gets: 'absent' },
@@ -83,7 +83,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'servers/enter': {
     gets: 'refused',
     requires: 'acl:write',
-    body: server => ({ server, token: 'x', peerUrl: 'http://192.0.2.1:8300' }),
+    body: server => ({ server, token: 'x', peerUrl: 'http://192.0.2.1:8300', etcd: '3.6.0' }),
   },
   'servers/entering': open,
   'servers/gone': operatorOnly,
