@@ -21,6 +21,9 @@ export const joinFailureOf = (error: unknown, subject?: string): JoinFailure => 
   ...(isCloneError(error) && { isClone: true }),
 })
 
+/** A hint may come from the other agent, which sends no code for this cause. So the name of the setting decides. */
+export const concernsEncryption = ({ hint }: JoinFailure): boolean => hint?.includes('"encrypt"') === true
+
 /** More would bury the cause, for example among the addresses from auto-join. */
 const maxListed = 6
 

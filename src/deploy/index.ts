@@ -3,7 +3,7 @@ export { compareFleets, validateFleet } from './fleet-directory.js'
 export { isAdvice } from './checkout/validate-host.js'
 export type { Failure } from './copy/index.js'
 export { newFleetFile } from './layout/new-fleet-file.js'
-export { isEmptyRevision, pendingEvidence, type Member, type Portion } from './plan/host-status.js'
+export { pendingEvidence, type Member, type Portion } from './plan/host-status.js'
 export type { Loss } from './plan/losses.js'
 export { hostList, type Objection } from './plan/objections.js'
 export {

@@ -2,7 +2,7 @@ import { isDeclaredNode, type Instance, type MemberRecord } from '../catalog/ind
 import { yieldIfDue } from '../lib/async/in-slices.js'
 import { hasWildcard, matchesWildcard } from '../lib/text/wildcard.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
-import type { AgentGroup } from '../model/fleet-status.js'
+import { type AgentGroup, unmetTexts } from '../model/fleet-status.js'
 import { canSeeAgent, type FleetFacts } from './facts.js'
 
 /** What a caller wants to know. An empty list selects everything. */
@@ -90,8 +90,7 @@ async function selectNodes({ catalog }: FleetFacts, authorizer: AclAuthorizer, s
     ).filter(({ info }) => canSeeAgent(authorizer, info.name))
     const Nodes = [...new Set(members.map(({ info }) => info.name))]
     for (const name of Nodes) nodes.add(lower(name))
-    if (members.length === 0)
-      unmatched.push(noMatch(`no agent matches ${JSON.stringify(selector)}${aclNote(authorizer, 'node')}`))
+    if (members.length === 0) unmatched.push(noMatch(unmetTexts.noAgent(selector) + aclNote(authorizer, 'node')))
     else if (members.every(({ state }) => state === 'left'))
       unmatched.push({ Code: 'stopped', Message: 'the agent has stopped', Nodes })
     await yieldIfDue()

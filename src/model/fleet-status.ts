@@ -106,8 +106,20 @@ export interface FleetStatus {
   readonly Filtered: boolean
 }
 
-/** Texts in `Unmet` that `muster deploy` recognizes, also from the previous release. They must not change. */
+/**
+ * Texts in `Unmet` that `muster deploy` recognizes, because the API gives these cases no code of their own. The servers
+ * may run the previous release, so the texts must not change.
+ */
 export const unmetTexts = {
   notRun: 'has not run yet',
   emptyRevision: 'REVISION is missing, empty or invalid',
+  noAgent: (selector: string): string => `no agent matches ${JSON.stringify(selector)}`,
 } as const
+
+export const hasNotRun = ({ Message }: AgentGroup): boolean => Message.endsWith(unmetTexts.notRun)
+
+export const isEmptyRevision = ({ Code, Message }: AgentGroup): boolean =>
+  Code === 'revision' && Message.includes(unmetTexts.emptyRevision)
+
+export const isUnknownAgent = ({ Code, Message }: AgentGroup, node: string): boolean =>
+  Code === 'no-match' && Message.startsWith(unmetTexts.noAgent(node.toLowerCase()))

@@ -4,7 +4,7 @@ import { flushFolderSync, removeFileSync, replaceFileSync } from '../../lib/fs/d
 import { recordedSync, writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import type { JoinFailure } from '../../cluster/index.js'
+import { type JoinFailure, concernsEncryption } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
@@ -136,7 +136,7 @@ export function withKeyringOverride(failures: readonly JoinFailure[], deps: Keyr
   const { settings, identities } = deps
   const key = identities.agent.keyring?.keys[0].text
   const isOverridden = key !== undefined && key !== settings.encryption.encrypt && keyringFileOf(settings) !== undefined
-  return isOverridden && failures.some(({ hint }) => hint?.includes('"encrypt"')) ? [overridden, ...failures] : failures
+  return isOverridden && failures.some(concernsEncryption) ? [overridden, ...failures] : failures
 }
 
 interface KeyringDeps {

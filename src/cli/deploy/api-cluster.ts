@@ -2,7 +2,6 @@
 import { unexpected } from '../../api-client/response.js'
 import type { ApiQuery } from '../../api-client/types.js'
 import {
-  isEmptyRevision,
   pendingEvidence,
   type Cluster,
   type ClusterOptions,
@@ -25,7 +24,7 @@ import { printable } from '../../lib/text/printable.js'
 import type { NodeServicesJson, InstanceJson } from '../../model/api/catalog.js'
 import type { SettingJson } from '../../model/api/config.js'
 import type { MirrorStateJson } from '../../model/api/operator.js'
-import { unmetTexts, type FleetStatus, type ServersStatus } from '../../model/fleet-status.js'
+import { unmetTexts, type FleetStatus, type ServersStatus, isEmptyRevision } from '../../model/fleet-status.js'
 import { manifestTooLarge, type Manifest } from '../../model/manifest.js'
 import { withShortCommits } from '../../model/revision.js'
 import type { ApiClient } from '../api/client.js'

@@ -3,7 +3,13 @@ import type { MemberJson } from '../../model/api/agent.js'
 import { serviceName } from '../stages/definitions.js'
 import type { HostStatus, Unverified } from './types.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { unmetTexts, type AgentGroup, type FleetStatus } from '../../model/fleet-status.js'
+import {
+  type AgentGroup,
+  type FleetStatus,
+  hasNotRun,
+  isEmptyRevision,
+  isUnknownAgent,
+} from '../../model/fleet-status.js'
 
 export type Member = Pick<MemberJson, 'Name' | 'Status' | 'Tags'>
 
@@ -49,10 +55,6 @@ const namesAny = ({ Nodes }: About, hosts: readonly string[]): boolean =>
   Nodes.some(node => hosts.some(host => sameName(host, node)))
 
 const isAboutData = ({ Code }: AgentGroup): boolean => readersByCode.has(Code)
-const hasNotRun = ({ Message }: AgentGroup): boolean => Message.endsWith(unmetTexts.notRun)
-
-export const isEmptyRevision = ({ Code, Message }: AgentGroup): boolean =>
-  Code === 'revision' && Message.includes(unmetTexts.emptyRevision)
 
 /** The status of a server includes the external nodes that it declares. */
 const namesExternalNode = ({ Nodes }: About, { hosts }: Portion): boolean =>
@@ -114,9 +116,7 @@ function absenceOf(
   unmet: readonly AgentGroup[],
   isAbout: (group: AgentGroup) => boolean,
 ): string | undefined {
-  const quoted = JSON.stringify(host.toLowerCase())
-  if (Unmet.some(({ Code, Message }) => Code === 'no-match' && Message.includes(quoted)))
-    return 'no agent of the cluster has this name'
+  if (Unmet.some(one => isUnknownAgent(one, host))) return 'no agent of the cluster has this name'
   if (unmet.some(({ Code }) => Code === 'stopped')) return 'the agent has stopped'
   const unknown = Agents.Unknown.find(isAbout)
   if (unknown === undefined) return undefined
