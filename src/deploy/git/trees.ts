@@ -1,6 +1,7 @@
 // Reads the files of commits as git stores them.
 import { hash } from 'node:crypto'
 import { posix } from 'node:path'
+import { memoize } from '../../lib/data/memoize.js'
 import { MusterError } from '../../lib/errors.js'
 import {
   assertCopyableName,
@@ -37,9 +38,6 @@ type Blob = Pick<SourceFile, 'content' | 'hash'>
 /** Caches all that it reads, since most trees and files are the same in many commits. */
 export class Trees {
   readonly #git: Git
-  readonly #blobs = new Map<string, Blob>()
-  readonly #directories = new Map<string, ReadonlyMap<string, Entry>>()
-  readonly #tops = new Map<string, Entry>()
 
   constructor(git: Git) {
     this.#git = git
@@ -61,7 +59,7 @@ export class Trees {
     const directory = await this.#find(commit, path)
     if (directory?.entry.kind !== 'directory') return undefined
     const names = new Map<string, boolean>()
-    for (const name of (await this.#entriesOf(directory.entry)).keys())
+    for (const name of (await this.#entriesOf(directory.entry.id)).keys())
       names.set(name, (await this.#child(directory, name, `${path}/${name}`))?.entry.kind === 'directory')
     return names
   }
@@ -73,7 +71,7 @@ export class Trees {
       if (files.length === maxDeployedFiles) throw tooManyFiles(path)
       if (kind !== 'directory') return void files.push(await this.#fileOf(at, current))
       if (above.includes(id)) throw linkLoop(current)
-      for (const name of (await this.#entriesOf(at.entry)).keys()) {
+      for (const name of (await this.#entriesOf(id)).keys()) {
         const child = await this.#child(at, name, `${current}/${name}`)
         if (child !== undefined) await visit(child, `${current}/${name}`, [...above, id])
       }
@@ -85,17 +83,13 @@ export class Trees {
   }
 
   async #fileOf({ entry, realPath }: Located, source: string): Promise<SourceFile> {
-    return { ...(await this.#blobOf(entry)), source, realPath, isProgram: entry.kind === 'program' }
+    return { ...(await this.#blobOf(entry.id)), source, realPath, isProgram: entry.kind === 'program' }
   }
 
-  async #blobOf({ id }: Entry): Promise<Blob> {
-    const known = this.#blobs.get(id)
-    if (known !== undefined) return known
+  readonly #blobOf = memoize(async (id: string): Promise<Blob> => {
     const { content } = await this.#read(id)
-    const blob = { content, hash: hash('sha256', content) }
-    this.#blobs.set(id, blob)
-    return blob
-  }
+    return { content, hash: hash('sha256', content) }
+  })
 
   async #find(commit: string, path: string): Promise<Located | undefined> {
     let at: Located | undefined = { entry: await this.#topOf(commit), realPath: '' }
@@ -109,12 +103,12 @@ export class Trees {
    */
   async #child(parent: Located, name: string, path: string, links = { count: 0 }): Promise<Located | undefined> {
     const { entry, realPath } = parent
-    const child = entry.kind === 'directory' ? (await this.#entriesOf(entry)).get(name) : undefined
+    const child = entry.kind === 'directory' ? (await this.#entriesOf(entry.id)).get(name) : undefined
     if (child !== undefined) assertCopyableName(name, path)
     if (isEditorLock(name)) return undefined
     if (child?.kind === 'submodule') throw unusable(path, 'is a submodule', 'commit its files to this repository')
     if (child?.kind !== 'link') return child && { entry: child, realPath: posix.join(realPath, name), parent }
-    const target = (await this.#blobOf(child)).content.toString()
+    const target = (await this.#blobOf(child.id)).content.toString()
     const broken = (reason: string): MusterError =>
       unusable(
         path,
@@ -132,17 +126,12 @@ export class Trees {
     return at
   }
 
-  async #topOf(commit: string): Promise<Entry> {
-    const top = this.#tops.get(commit) ?? { kind: 'directory', id: (await this.#read(`${commit}^{tree}`)).id }
-    this.#tops.set(commit, top)
-    return top
-  }
+  readonly #topOf = memoize(async (commit: string): Promise<Entry> => {
+    const { id } = await this.#read(`${commit}^{tree}`)
+    return { kind: 'directory', id }
+  })
 
-  async #entriesOf({ id }: Entry): Promise<ReadonlyMap<string, Entry>> {
-    const entries = this.#directories.get(id) ?? parseTree((await this.#read(id)).content, id.length / 2)
-    this.#directories.set(id, entries)
-    return entries
-  }
+  readonly #entriesOf = memoize(async (id: string) => parseTree((await this.#read(id)).content, id.length / 2))
 
   async #read(name: string) {
     const object = await this.#git.read(name)

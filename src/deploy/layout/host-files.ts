@@ -1,6 +1,7 @@
 // The files that one machine gets.
 import { hash } from 'node:crypto'
 import { memoizeWeakly } from '../../lib/data/memoize.js'
+import { OverlayMap } from '../../lib/data/overlay-map.js'
 import type { SourceFile } from './file-source.js'
 
 /** The files of `common` or of `hosts/NAME` on a machine. */
@@ -57,10 +58,7 @@ const statesOfTrees = memoizeWeakly((common: Tree) =>
 
 export const statesOf = ({ common, own }: HostFiles): FileStates => statesOfTrees(common)(own)
 
-export const differingPaths = (a: FileStates, b: FileStates): readonly string[] => [
-  ...[...a.keys()].filter(path => a.get(path) !== b.get(path)),
-  ...[...b.keys()].filter(path => !a.has(path)),
-]
+export const differingPaths = (a: FileStates, b: FileStates): readonly string[] => OverlayMap.differingKeys(a, b)
 
 /** Returns a path of {@link FileStates} as it is on a host. */
 export const pathOn = (host: string, path: string): string =>

@@ -36,12 +36,11 @@ export class Layout {
   readonly file: FleetFile | undefined
   /** In alphabetical order. */
   readonly hostDirectories: readonly string[]
-  readonly #roleDirectories: readonly string[]
+  readonly #parts: Parts
   readonly #roles: readonly (readonly [name: string, patterns: readonly string[]])[]
   /** By the name in lower case. */
   readonly #spellings: ReadonlyMap<string, string>
   readonly #source: FileSource
-  readonly #misnamed: readonly string[]
 
   /**
    * Resolves with undefined if the directory has neither `deploy.json5` nor `common`.
@@ -69,17 +68,13 @@ export class Layout {
     return new Layout(source, directory, { file, hostDirectories, roleDirectories, misnamed })
   }
 
-  private constructor(
-    source: FileSource,
-    directory: string,
-    { file, hostDirectories, roleDirectories, misnamed }: Parts,
-  ) {
-    this.#misnamed = misnamed
+  private constructor(source: FileSource, directory: string, parts: Parts) {
+    const { file, hostDirectories } = parts
+    this.#parts = parts
     this.#source = source
     this.directory = directory
     this.file = file
     this.hostDirectories = hostDirectories
-    this.#roleDirectories = roleDirectories
     this.#roles = Object.entries(file?.roles ?? {})
     this.#spellings = new Map(hostDirectories.map(name => [name.toLowerCase(), name]))
   }
@@ -109,19 +104,20 @@ export class Layout {
    * @param machines undefined if they are unknown
    */
   warnings(machines: readonly string[] | undefined): readonly Diagnostic[] {
+    const { roleDirectories, misnamed } = this.#parts
     const names = this.#roles.map(([name]) => name)
     const at = { file: posix.join(this.directory, fleetFileName), line: 1, column: 1 }
     const warning = (message: string, name: string, candidates: readonly string[], remedy: string): Diagnostic => {
       const near = nearest(name, candidates)
       return { severity: 'warning', code: 'fleet-layout', at, message, hint: near ? didYouMean(near) : remedy }
     }
-    const unused = this.#roleDirectories.filter(name => !names.includes(name))
-    const empty = names.filter(name => !this.#roleDirectories.includes(name))
+    const unused = roleDirectories.filter(name => !names.includes(name))
+    const empty = names.filter(name => !roleDirectories.includes(name))
     const unmatched = this.#roles.flatMap(([name, patterns]) =>
       patterns.filter(one => machines?.some(host => matchesHost(one, host)) === false).map(one => [name, one] as const),
     )
     return [
-      ...this.#misnamed.map(name =>
+      ...misnamed.map(name =>
         warning(`${name} is not read`, name, [], `if it is meant for muster, rename it to ${misspellings.get(name)}`),
       ),
       ...empty.map(name => warning(`the role ${name} has no files`, name, unused, `add them to roles/${name}`)),
