@@ -10,7 +10,7 @@ export { emptyClusterSteps, emptyStartFile, emptyStartSteps } from './empty-star
 export { openMemoryStore } from './memory.js'
 export { ReadOnlyStore } from './read-only.js'
 export { openLmdbStore } from './lmdb/lazy-open.js'
-export { openEtcdAdmin } from './etcd/client/admin.js'
+export { openEtcdAdmin, type EtcdAdmin } from './etcd/client/admin.js'
 export { EtcdHasher, type EtcdHash } from './etcd/client/hasher.js'
 export type * from './etcd/client/types.js'
 export { openEtcdStore, type EtcdStoreOptions } from './etcd/client/store.js'

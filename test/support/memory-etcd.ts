@@ -1,10 +1,5 @@
-import type {
-  EtcdProcess,
-  EtcdStart,
-  EtcdState,
-  ReportedVersions,
-  VersionCheck,
-} from '../../src/store/etcd/supervisor/types.js'
+import type { EtcdProcess } from '../../src/store/etcd/supervisor/process.js'
+import type { EtcdStart, EtcdState, ReportedVersions, VersionCheck } from '../../src/store/etcd/supervisor/types.js'
 import type { Clock } from '../../src/lib/async/clock.js'
 import { plaintextSecurity, type PeerSecurity } from '../../src/store/etcd/supervisor/peers/peer-security.js'
 import { MusterError } from '../../src/lib/errors.js'
@@ -167,6 +162,7 @@ export class MemoryEtcd implements EtcdProcess {
   firstRevision: number | undefined
   state: EtcdState = 'stopped'
   isDamaged = false
+  readonly lastFailure = undefined
   security: EtcdProcess['security'] = { current: plaintextSecurity, target: plaintextSecurity }
   /** The node IDs of the members that this etcd lists without a name. */
   readonly hiddenNames = new Set<string>()

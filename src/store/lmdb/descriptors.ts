@@ -1,4 +1,5 @@
 import { fstatSync, readFileSync, statSync } from 'node:fs'
+import { unlessThrows } from '../../lib/errors.js'
 import { dataFile, lockFile } from './file.js'
 import { platform } from '../../lib/platform/index.js'
 
@@ -12,7 +13,8 @@ const closeOnExec = 0o2000000
 export function inheritableDescriptors(directory: string): readonly number[] {
   const files = [dataFile(directory), lockFile(directory)].map(file => statSync(file, { throwIfNoEntry: false }))
   return openDescriptors().filter(descriptor => {
-    const open = statOf(descriptor)
+    // A listed descriptor may already be closed, as the one used for the listing always is.
+    const open = unlessThrows(() => fstatSync(descriptor))
     return (
       open !== undefined
       && files.some(file => file?.ino === open.ino && file.dev === open.dev)
@@ -24,20 +26,8 @@ export function inheritableDescriptors(directory: string): readonly number[] {
 /** None on macOS and Windows, where a child inherits no descriptor of LMDB. */
 const openDescriptors = (): readonly number[] => platform.files.listKernelFolder('/dev/fd').map(Number)
 
-/** A listed descriptor may already be closed, as the one used for the listing always is. */
-function statOf(descriptor: number) {
-  try {
-    return fstatSync(descriptor)
-  } catch {
-    return undefined
-  }
-}
-
 function hasCloseOnExec(descriptor: number): boolean {
-  try {
-    const flags = /^flags:\s*([0-7]+)$/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'latin1'))?.[1]
-    return flags !== undefined && (parseInt(flags, 8) & closeOnExec) !== 0
-  } catch {
-    return false
-  }
+  const info = unlessThrows(() => readFileSync(`/proc/self/fdinfo/${descriptor}`, 'latin1')) ?? ''
+  const flags = /^flags:\s*([0-7]+)$/m.exec(info)?.[1]
+  return flags !== undefined && (parseInt(flags, 8) & closeOnExec) !== 0
 }

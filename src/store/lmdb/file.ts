@@ -17,7 +17,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { flushFolderSync, removeTemporaries } from '../../lib/fs/durable-files.js'
-import { errorCode, errorMessage } from '../../lib/errors.js'
+import { errorCode, errorMessage, unlessThrows } from '../../lib/errors.js'
 import { kindOf } from '../../lib/fs/small-files.js'
 import { lockFileError } from './errors.js'
 
@@ -153,12 +153,8 @@ export function padTruncatedFile(directory: string, lastPage: number): void {
  * beyond the pages in use and are truncated again. No transaction may be in progress.
  */
 export function probeFileGrowth(directory: string, bytes: number): unknown {
-  let file: number
-  try {
-    file = openSync(dataFile(directory), 'r+')
-  } catch {
-    return undefined
-  }
+  const file = unlessThrows(() => openSync(dataFile(directory), 'r+'))
+  if (file === undefined) return undefined
   const { size } = fstatSync(file)
   const block = Buffer.alloc(64 * 1024)
   try {

@@ -48,18 +48,10 @@ export function initializeStore(database: Database): void {
 export function hasPreviousFormat(database: Database, directory: string): boolean {
   const found = database.get(formatKey)?.toString()
   if (found === format || found === previousFormat) return found === previousFormat
-  const foreign = foreignFormat(directory, found)
   // A database that has any key but no known format is not ours to initialize.
-  for (const _ of database.getKeys({ limit: 1 })) if (foreign !== undefined) throw foreign
+  for (const _ of database.getKeys({ limit: 1 })) throw unknownFormat(directory, found ?? 'of another program', format)
   initializeStore(database)
   return false
-}
-
-/** Returns the error for an unknown format, or undefined if this version supports it. */
-function foreignFormat(directory: string, found: string | undefined): MusterError | undefined {
-  return found === format || found === previousFormat
-    ? undefined
-    : unknownFormat(directory, found ?? 'of another program', format)
 }
 
 /** @throws MusterError STORE_FAILED */

@@ -160,13 +160,9 @@ function openDatabase(directory: string, mapSize: number, readOnly = false): Dat
 /** Validates every record, and returns the engine with the keys and leases that it holds. */
 async function readAll(
   options: LmdbOptions,
-  {
-    handle,
-    diskError,
-    onClosed,
-    betweenWrites,
-  }: Pick<LmdbEngineDeps, 'handle' | 'diskError' | 'onClosed' | 'betweenWrites'>,
+  deps: Pick<LmdbEngineDeps, 'handle' | 'diskError' | 'onClosed' | 'betweenWrites'>,
 ): Promise<OpenedEngine> {
+  const { handle } = deps
   const { database } = handle
   const { directory, report = () => undefined, clock = systemClock } = options
   const currentRevision = revisionOf(database, directory)
@@ -187,14 +183,12 @@ async function readAll(
   )
   dropDamaged(database, options, damaged)
   const engine = new LmdbEngine({
-    handle,
-    diskError,
+    ...deps,
     revision: currentRevision,
-    betweenWrites,
     directory,
     identity: dataFileIdentity(directory),
     onClosed: () => {
-      onClosed()
+      deps.onClosed()
       markClosed(directory)
     },
     report,

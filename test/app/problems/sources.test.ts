@@ -63,7 +63,7 @@ void t.test('agent problems such as a stale cache or a full etcd are listed only
     ],
     [moveProblems({ last: undefined }, 'n1'), []],
     [moveProblems({ last: { cause: '', remedy: '', isReverted: true } }, 'n1'), ['move-failed n1']],
-    [etcdProcessProblems({ endpoint: 'e' }), []],
+    [etcdProcessProblems({ endpoint: 'e', lastFailure: undefined }), []],
     [etcdProcessProblems({ endpoint: 'e', lastFailure: { reason: 'killed' } }), ['etcd-unreachable e']],
   ] as const
   for (const [at, [source, expected]] of table.entries()) t.strictSame(named(source(caller)), expected, `row ${at}`)

@@ -3,8 +3,11 @@ import { revision, type Revision } from '../../store.js'
 import { EtcdChannel, type EtcdCallOptions } from './channel.js'
 import { toAdminError, isCompacted, isEndpointError } from './protocol/errors.js'
 import { alarmAction, alarmKind, type MemberMessage } from './protocol/etcd-messages.js'
-import type { EtcdAdmin, EtcdConnection, EtcdMember, EtcdStatus } from './types.js'
+import type { EtcdConnection, EtcdMember, EtcdStatus } from './types.js'
 import { methods, type EtcdMethod } from './protocol/methods.js'
+
+/** The client's public members, so that a plain object can wrap it. */
+export type EtcdAdmin = Pick<Admin, keyof Admin>
 
 export interface EtcdAdminOptions {
   /** Timeout per call; defaults to 5 seconds. Compaction and defragmentation get ten times as long. */
@@ -15,7 +18,11 @@ export interface EtcdAdminOptions {
 export const openEtcdAdmin = (connection: EtcdConnection, options: EtcdAdminOptions = {}): EtcdAdmin =>
   new Admin(connection, options.timeout ?? milliseconds(5000))
 
-class Admin implements EtcdAdmin {
+/**
+ * Administers an etcd cluster through one member. Rejects with STORE_NO_LEADER without a quorum, STORE_UNREACHABLE if
+ * no endpoint responds, and otherwise STORE_REFUSED with etcd's reason. Every call has a timeout.
+ */
+class Admin {
   readonly #channel: EtcdChannel
   readonly #endpoints: readonly string[]
   readonly #timeout: number
@@ -26,6 +33,7 @@ class Admin implements EtcdAdmin {
     this.#timeout = timeout
   }
 
+  /** Works without a quorum. */
   async status(): Promise<EtcdStatus> {
     const { endpoint } = this.#channel
     const status = await this.#call(methods.status, {})
@@ -48,6 +56,7 @@ class Admin implements EtcdAdmin {
     }
   }
 
+  /** If `linearizable` is false, reads this member's local state without a quorum. */
   async members(linearizable: boolean): Promise<readonly EtcdMember[]> {
     // etcd 3.4 ignores the flag. After a linearizable read, the member has applied every committed membership change.
     if (linearizable) await this.#callWithQuorum(methods.range, { key: Buffer.from([0]), countOnly: true })
@@ -69,6 +78,7 @@ class Admin implements EtcdAdmin {
     return { member: readMember(member), members: members.map(readMember) }
   }
 
+  /** Rejects with STORE_REFUSED until the learner has caught up. */
   async promote(id: string): Promise<void> {
     await this.#callWithQuorum(methods.memberPromote, { ID: decimal(id) })
   }
@@ -77,14 +87,17 @@ class Admin implements EtcdAdmin {
     await this.#callWithQuorum(methods.memberRemove, { ID: decimal(id) })
   }
 
+  /** Replaces a member's peer URLs. */
   async update(id: string, peerUrls: readonly string[]): Promise<void> {
     await this.#callWithQuorum(methods.memberUpdate, { ID: decimal(id), peerURLs: peerUrls })
   }
 
+  /** Must be sent to the Raft leader. */
   async moveLeader(to: string): Promise<void> {
     await this.#call(methods.moveLeader, { targetID: decimal(to) })
   }
 
+  /** Clears the NOSPACE alarm on all members. */
   async clearNoSpaceAlarm(): Promise<void> {
     const { alarms } = await this.#call(methods.alarm, { action: alarmAction.get, memberID: '0', alarm: 0 })
     for (const raised of alarms)
@@ -92,6 +105,7 @@ class Admin implements EtcdAdmin {
         await this.#callWithQuorum(methods.alarm, { action: alarmAction.deactivate, ...raised })
   }
 
+  /** Discards history before a revision and resolves when done. An already compacted revision is not an error. */
   async compact(at: Revision): Promise<void> {
     try {
       await this.#channel.call(
@@ -107,6 +121,7 @@ class Admin implements EtcdAdmin {
     await this.#callWithQuorum(methods.leaseGrant, { TTL: 1 }).catch(() => undefined)
   }
 
+  /** Returns the free space in this member's database file to the file system. The member is unresponsive meanwhile. */
   async defragment(): Promise<void> {
     await this.#call(methods.defragment, {}, { timeout: 10 * this.#timeout })
   }

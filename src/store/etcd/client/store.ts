@@ -19,7 +19,7 @@ import {
   type Transaction,
 } from '../../store.js'
 import type { HistoryLimits } from '../../watch-hub.js'
-import { openEtcdAdmin } from './admin.js'
+import { openEtcdAdmin, type EtcdAdmin } from './admin.js'
 import { Barrier } from './barrier.js'
 import { EtcdClient, type EtcdStoreEvent } from './etcd-client.js'
 import { EtcdChannel } from './channel.js'
@@ -35,7 +35,7 @@ import { currentRevision, EtcdWatch, type WatchBatch } from './etcd-watch.js'
 import { ReadLease } from './read-lease/read-lease.js'
 import type { ReadPeers } from './read-lease/types.js'
 import { FeedSync } from './feed-sync.js'
-import type { EtcdAdmin, EtcdConnection } from './types.js'
+import type { EtcdConnection } from './types.js'
 
 export interface EtcdStoreOptions {
   readonly connection: EtcdConnection
@@ -155,12 +155,8 @@ class EtcdStore implements Store {
     return {
       id,
       ttl,
-      keepAlive: async () => {
-        await (await handle()).keepAlive()
-      },
-      revoke: async () => {
-        await (await handle()).revoke()
-      },
+      keepAlive: async () => (await handle()).keepAlive(),
+      revoke: async () => (await handle()).revoke(),
     }
   }
 

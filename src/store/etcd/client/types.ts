@@ -43,31 +43,3 @@ export interface EtcdStatus {
   /** Alarms raised anywhere in the cluster: NOSPACE, CORRUPT. */
   readonly alarms: readonly string[]
 }
-
-/**
- * Administers an etcd cluster through one member. Rejects with STORE_NO_LEADER without a quorum, STORE_UNREACHABLE if
- * no endpoint responds, and otherwise STORE_REFUSED with etcd's reason. Every call has a timeout.
- */
-export interface EtcdAdmin {
-  /** Works without a quorum. */
-  status(): Promise<EtcdStatus>
-  /** If `linearizable` is false, reads this member's local state without a quorum. */
-  members(linearizable: boolean): Promise<readonly EtcdMember[]>
-  addLearner(
-    peerUrls: readonly string[],
-  ): Promise<{ readonly member: EtcdMember; readonly members: readonly EtcdMember[] }>
-  /** Rejects with STORE_REFUSED until the learner has caught up. */
-  promote(id: string): Promise<void>
-  remove(id: string): Promise<void>
-  /** Replaces a member's peer URLs. */
-  update(id: string, peerUrls: readonly string[]): Promise<void>
-  /** Must be sent to the Raft leader. */
-  moveLeader(to: string): Promise<void>
-  /** Clears the NOSPACE alarm on all members. */
-  clearNoSpaceAlarm(): Promise<void>
-  /** Discards history before a revision and resolves when done. An already compacted revision is not an error. */
-  compact(at: Revision): Promise<void>
-  /** Returns the free space in this member's database file to the file system. The member is unresponsive meanwhile. */
-  defragment(): Promise<void>
-  close(): void
-}

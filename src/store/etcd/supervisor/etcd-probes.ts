@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../lib/errors.js'
+import { isWildcard } from '../../../lib/net/listen.js'
 import type { EtcdAdmin } from '../../index.js'
 import { flagValue } from './arguments.js'
 import { queryPeerPort, servesClients, type PeerResponse } from './http-probes.js'
@@ -106,10 +107,9 @@ export class EtcdProbes {
   /** Returns the members that etcd reports to its peers; undefined if it does not respond. */
   fetchPeerMembers(): Promise<PeerResponse | undefined> {
     const { bindAddress, advertiseAddress, port } = this.#deps.options
-    const isWildcard = bindAddress === '0.0.0.0' || bindAddress === '::'
     const { credentials } = this.#deps
     return queryPeerPort(
-      { host: isWildcard ? advertiseAddress : bindAddress, port },
+      { host: isWildcard(bindAddress) ? advertiseAddress : bindAddress, port },
       probeTimeoutMs,
       credentials.current.encrypted ? credentials.clientTls : undefined,
     )

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Clock } from '../../../lib/async/clock.js'
+import { unlessThrows } from '../../../lib/errors.js'
 import { systemProcesses } from '../../index.js'
 import { dataFolder } from './arguments.js'
 import { tryListFolder } from '../../../lib/fs/folder.js'
@@ -74,11 +75,5 @@ function isGroupLeader(pid: number): boolean {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[2] === String(pid)
 }
 
-function readProcFile(file: string): string {
-  try {
-    return readFileSync(file, 'latin1')
-  } catch {
-    // The process belongs to another user or has exited.
-    return ''
-  }
-}
+/** Returns '' if the process belongs to another user or has exited. */
+const readProcFile = (file: string): string => unlessThrows(() => readFileSync(file, 'latin1')) ?? ''

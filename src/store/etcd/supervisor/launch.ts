@@ -17,6 +17,15 @@ import { spawn } from '../../../lib/process/spawn.js'
 import { systemProcesses } from '../../index.js'
 import { openLogForWriting } from './logs/log-tail.js'
 
+export interface LaunchDeps {
+  readonly lockedDirectory: LockedDirectory
+  /** Provides the proxy and extra listen URLs that etcd needs if members' addresses have changed. */
+  readonly relocation: PeerRelocation
+  /** Writes the TLS files for etcd's peer connections. */
+  readonly credentials: PeerCredentials
+  readonly checkVersion: VersionCheck
+}
+
 /**
  * Starts etcd on a locked directory that no etcd is using. Rejects with ETCD_FAILED if it cannot start or has no data
  * to start from, and with the error of `checkVersion`.
@@ -25,19 +34,7 @@ export async function launchEtcd(
   options: EtcdProcessOptions,
   start: EtcdStart,
   version: string,
-  {
-    lockedDirectory,
-    relocation,
-    credentials,
-    checkVersion,
-  }: {
-    readonly lockedDirectory: LockedDirectory
-    /** Provides the proxy and extra listen URLs that etcd needs if members' addresses have changed. */
-    readonly relocation: PeerRelocation
-    /** Writes the TLS files for etcd's peer connections. */
-    readonly credentials: PeerCredentials
-    readonly checkVersion: VersionCheck
-  },
+  { lockedDirectory, relocation, credentials, checkVersion }: LaunchDeps,
 ): Promise<LaunchedProcess> {
   const { program, directory, log } = options
   if (start.how === 'bootstrap' || start.how === 'join') {

@@ -3,7 +3,7 @@ import { isDiskFailure, writeRemedy } from '../../../lib/fs/failed-writes.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { LifecycleReport, StartFailure } from './state-machine/actions.js'
-import type { EtcdProcess } from './types.js'
+import type { EtcdFailure } from './types.js'
 import { lineText, type EtcdLine } from './logs/log-line.js'
 
 /** Number of etcd log lines included in a crash report. */
@@ -12,7 +12,7 @@ const maxReportedLines = 10
 /** Logs the lifecycle events of the agent's etcd. */
 export class LifecycleLog {
   /** Why etcd last exited on its own or could not be started. */
-  lastFailure: EtcdProcess['lastFailure']
+  lastFailure: EtcdFailure | undefined
   readonly #log: Logger
   readonly #failures: DeduplicatingLog
 

@@ -7,6 +7,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
 import { databaseFile, peerUrlOf } from './arguments.js'
 import { queryPeerPort, queryPeerVersions, clusterVersion } from './http-probes.js'
+import { EtcdLogParser } from './logs/log-parser.js'
 import { EtcdSupervisorEffects } from './supervisor-effects.js'
 import { LifecycleLog } from './lifecycle-log.js'
 import { mayStart } from './state-machine/next.js'
@@ -30,12 +31,12 @@ import { socketPath } from './socket-path.js'
 import type {
   CommittedEntry,
   DiscardOptions,
-  EtcdProcess,
   EtcdStart,
   EtcdState,
   KnownPeer,
   ReportedVersions,
   VersionCheck,
+  EtcdFailure,
 } from './types.js'
 import { withStartupFallback } from './startup-fallback.js'
 import type { EntryPosition } from './data/wal-records.js'
@@ -47,17 +48,24 @@ const writePauseMs = { drain: 1000, max: 4000 } as const
 /** Allows for one lost packet, which TCP repeats after a second. */
 const connectTimeoutMs = 1500
 
+/** The supervisor's public members, so that a test can supply others. */
+export type EtcdProcess = Pick<EtcdSupervisor, keyof EtcdSupervisor>
+
 /**
- * Creates the supervisor that starts, monitors and restarts a server's etcd process. Does not start etcd yet.
- * `types.ts` documents its methods.
+ * Creates the supervisor of a server's etcd process. Does not start etcd yet.
  * @throws MusterError ETCD_FAILED if the directory is unusable
  */
 export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new EtcdSupervisor(options)
 
-class EtcdSupervisor implements EtcdProcess {
+/**
+ * Supervises a server's etcd process: starts, monitors and restarts it with backoff, takes it over if a previous agent
+ * left it running, and copies its log to the agent's.
+ */
+class EtcdSupervisor {
+  /** The `unix:///...` URL that clients connect to. */
   readonly endpoint: string
   readonly admin: EtcdAdmin
-  readonly clusterVersion: EtcdProcess['clusterVersion']
+  readonly #socket: string
   readonly #options: EtcdProcessOptions
   readonly #directory: string
   /** The TLS certificate and trusted CAs for etcd's peer connections. */
@@ -83,7 +91,8 @@ class EtcdSupervisor implements EtcdProcess {
     const socket = socketPath(directory)
     this.#options = options
     this.#directory = directory
-    this.endpoint = `unix://${socket.path}`
+    this.#socket = socket
+    this.endpoint = `unix://${socket}`
     const peerUrl = (): string => this.peerUrl
     const relocation = new PeerRelocation(
       {
@@ -95,7 +104,10 @@ class EtcdSupervisor implements EtcdProcess {
     )
     const members = new KnownMembers({ directory, self: { name, peerUrl }, relocation, log })
     const credentials = new PeerCredentials({ options, localUrls: () => members.localUrls })
-    const lockedDirectory = new LockedDirectory(directory, clock, log, this.#onSnapshot)
+    const lockedDirectory = new LockedDirectory(
+      directory,
+      () => new EtcdLogParser(directory, clock, log, this.#onSnapshot),
+    )
     const connection = { endpoints: [this.endpoint] }
     const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaitingForQuorum: () => this.state === 'starting',
@@ -109,7 +121,7 @@ class EtcdSupervisor implements EtcdProcess {
     const probes = new EtcdProbes({
       options,
       peerUrl,
-      socket: socket.path,
+      socket,
       admin: openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) }),
       lockedDirectory,
       members,
@@ -131,39 +143,49 @@ class EtcdSupervisor implements EtcdProcess {
         for (const listener of this.#listeners) listener(state)
       },
     })
-    this.clusterVersion = () => clusterVersion(socket.path, probeTimeoutMs)
     this.#members = members
     this.#credentials = credentials
     this.#relocation = relocation
     this.#runner = new SupervisorRunner(this.#effects, clock)
   }
 
+  /** The advertised peer URL; `https` once peer traffic to it is encrypted. */
   get peerUrl(): string {
     const { advertiseAddress, port } = this.#options
     return peerUrlOf(advertiseAddress, port, this.#credentials.advertisesHttps)
   }
-  get security(): EtcdProcess['security'] {
+  /** The current peer TLS settings, and those that the agent's encryption keyring calls for. */
+  get security(): Pick<PeerCredentials, 'current' | 'target'> {
     return this.#credentials
   }
+  /** Whether the data directory holds a member's data already. */
   get hasData(): boolean {
     return hasEtcdData(this.#directory)
   }
   get state(): EtcdState {
     return publicState(this.#runner.phase)
   }
-  get lastFailure(): EtcdProcess['lastFailure'] {
+  /** Why etcd exited on its own or could not be started; undefined once it runs again. */
+  get lastFailure(): EtcdFailure | undefined {
     return this.#reports.lastFailure
   }
+  /** The version that this server is trying to start. Undefined while etcd serves clients, and before any attempt. */
   get pendingVersion(): string | undefined {
     const { version } = this.#effects
     return this.state === 'running' || version === '' ? undefined : version
   }
+  /**
+   * The last known members with their stored peer URLs, available before the start and without a quorum. Empty if this
+   * server was never a member.
+   */
   get lastMembers(): readonly KnownPeer[] {
     return this.#members.list
   }
+  /** The directories to which diverged data was moved. */
   get divergedCopies(): readonly string[] {
     return divergedCopies(this.#directory)
   }
+  /** Whether etcd last exited because its data is damaged. Reset by the next start. */
   get isDamaged(): boolean {
     const { phase } = this.#runner
     return (phase.kind === 'stopped' || phase.kind === 'halted') && phase.isDamaged
@@ -173,6 +195,11 @@ class EtcdSupervisor implements EtcdProcess {
     this.#listeners.push(listener)
   }
 
+  /**
+   * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD,
+   * ETCD_LOCKED (another agent uses the directory), ETCD_REMOVED, ETCD_VERSION or ETCD_FAILED. A `restart` with a
+   * version conflict resolves without a process instead, and is retried: the other servers may be upgraded next.
+   */
   async start(start: EtcdStart): Promise<void> {
     if (!mayStart(this.#runner.phase))
       throw new MusterError('ETCD_FAILED', 'etcd is already running', {
@@ -190,39 +217,59 @@ class EtcdSupervisor implements EtcdProcess {
     return this.#runner.stop()
   }
 
+  /**
+   * Records another member's current address: `name` is its node ID and `address` its Raft `ip:port`. Safe to call at
+   * any time. Has an effect only if the address differs from the stored one and there is no quorum to update it.
+   */
   setPeerAddress(name: string, address: string): void {
     this.#relocation.setAddress(name, address)
     if (this.#relocation.needsProxy) this.#runner.dispatch({ on: 'proxy-needed' })
   }
 
+  /**
+   * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster
+   * first and then restarts etcd, with writes paused. Resolves once the change has started. Rejects, leaving the
+   * settings unchanged, if the cluster cannot be updated.
+   */
   changePeerSecurity(next: PeerSecurity): Promise<void> {
     return (this.#securityChange ??= this.#changeSecurity(next).finally(() => {
       this.#securityChange = undefined
     }))
   }
 
+  /** Registers the function that pauses the store's writes during a restart. */
   setWritePauser(pauser: PauseWrites): void {
     this.#writePauser = pauser
   }
 
+  /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
   programVersion(): Promise<string> {
     return this.#effects.programVersion()
   }
 
+  /** Registers the function that must approve each launch of the program, including automatic restarts. */
   setVersionCheck(check: VersionCheck): void {
     this.#versionCheck = check
   }
 
+  /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
+  clusterVersion(): Promise<string | undefined> {
+    return clusterVersion(this.#socket, probeTimeoutMs)
+  }
+
+  /** The cluster's minor version according to this member's data. Works while etcd is stopped. */
   storedClusterVersion(): Promise<string | undefined> {
     return storedClusterVersion(databaseFile(this.#directory))
   }
 
+  /** Queries the etcd at a peer URL; undefined if it does not respond. */
   async peerVersions(peerUrl: string): Promise<ReportedVersions | undefined> {
     const target = parseHostPort(peerUrl.replace(/^https?:\/\//, ''), 0)
     const tls = peerUrl.startsWith('https:') ? this.#credentials.clientTls : undefined
     return target === undefined ? undefined : queryPeerVersions(target, probeTimeoutMs, tls)
   }
 
+  /** Whether the etcd at the Raft address `ip:port` responds to peers. */
   async isPeerReachable(address: string): Promise<boolean> {
     const target = parseHostPort(address, 0)
     if (target === undefined) return false
@@ -237,19 +284,26 @@ class EtcdSupervisor implements EtcdProcess {
     return responses.some(response => response !== undefined)
   }
 
+  /** Why no TCP connection to the Raft address `ip:port` can be opened; undefined if one can. */
   async connectError(address: string): Promise<string | undefined> {
     const target = parseHostPort(address, 0)
     return target === undefined ? 'not a valid ip:port' : connectError(target, this.#options.clock, connectTimeoutMs)
   }
 
+  /** Returns the committed entry at `index`, by default the last one on disk; undefined if the log does not have it. */
   committedEntry(index?: number): Promise<CommittedEntry | undefined> {
     return committedEntry(this.#directory, index)
   }
 
+  /** Returns the last Raft log entry on disk, committed or not; undefined if none can be read. */
   async lastEntry(): Promise<EntryPosition | undefined> {
     return this.hasData ? lastEntry(this.#directory) : undefined
   }
 
+  /**
+   * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
+   * while stopped.
+   */
   discardData(options?: DiscardOptions): void {
     if (!mayStart(this.#runner.phase)) throw etcdRunningError()
     discardEtcdData(this.#directory, options)

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs'
+import { tryStat } from '../../../lib/fs/file-signature.js'
 import { revision, type EtcdAdmin, type EtcdStatus } from '../../index.js'
 import { databaseFile } from './arguments.js'
 import type { PeerResponse } from './http-probes.js'
@@ -62,7 +62,7 @@ async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
   const startupPosition = waiting.startupPosition()
   const response = await waiting.fetchPeerMembers()
   if (startupPosition === undefined || response === undefined || !waiting.isWaitingForQuorum()) return undefined
-  const size = sizeOf(databaseFile(waiting.directory))
+  const size = tryStat(databaseFile(waiting.directory))?.size ?? 0
   return {
     member: startupPosition.member,
     cluster: response.cluster,
@@ -77,13 +77,5 @@ async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
     size,
     inUse: size,
     alarms: [],
-  }
-}
-
-function sizeOf(file: string): number {
-  try {
-    return statSync(file).size
-  } catch {
-    return 0
   }
 }

@@ -9,27 +9,19 @@ import { hasEtcdData } from './data/data-directory.js'
 import { isDiskLow } from './data/disk-space.js'
 import type { EtcdProbes } from './etcd-probes.js'
 import { findEtcds, signalEtcd, waitForExit, type FoundEtcd } from './etcd-processes.js'
-import type { LockedDirectory } from './data/locked-directory.js'
-import { launchEtcd } from './launch.js'
+import { launchEtcd, type LaunchDeps } from './launch.js'
 import type { EtcdProcessOptions } from './options.js'
-import type { PeerCredentials } from './peers/peer-credentials.js'
 import { plaintextSecurity } from './peers/peer-security.js'
-import type { PeerRelocation } from './peers/peer-relocation.js'
-import type { EtcdStart, EtcdState, VersionCheck } from './types.js'
+import type { EtcdStart, EtcdState } from './types.js'
 import { etcdVersion } from './version.js'
 import { recordWrite } from '../../../lib/fs/failed-writes.js'
 
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
 const versionTtlMs = 5000
 
-export interface SupervisorEffectsDeps {
+export interface SupervisorEffectsDeps extends LaunchDeps {
   readonly options: EtcdProcessOptions
   readonly probes: EtcdProbes
-  readonly lockedDirectory: LockedDirectory
-  /** Connects members whose addresses have changed. */
-  readonly relocation: PeerRelocation
-  readonly credentials: PeerCredentials
-  readonly checkVersion: VersionCheck
   readonly reports: LifecycleLog
   /** Called with each new state, after the metrics are updated. */
   readonly stateChanged: (state: EtcdState) => void
@@ -38,7 +30,6 @@ export interface SupervisorEffectsDeps {
 /** Performs the actions of the state machine. `state-machine/runner.ts` documents each method. */
 export class EtcdSupervisorEffects implements SupervisorEffects {
   readonly #deps: SupervisorEffectsDeps
-  readonly #reports: LifecycleLog
   readonly #restarts: Counter
   readonly #up: Gauge
   #version = ''
@@ -47,7 +38,6 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
   constructor(deps: SupervisorEffectsDeps) {
     const { metrics } = deps.options
     this.#deps = deps
-    this.#reports = deps.reports
     this.#restarts = metrics.counter('etcd.restarts', 'Restarts of the local etcd after it exited on its own.')
     this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')
     this.#up.set(0)
@@ -151,7 +141,7 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
   }
 
   report(report: LifecycleReport): void {
-    this.#reports.report(report)
+    this.#deps.reports.report(report)
     const error = diskErrorOf(report)
     if (error !== undefined) recordWrite(this.#deps.options.directory, error)
   }

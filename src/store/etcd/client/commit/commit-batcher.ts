@@ -335,8 +335,7 @@ export class CommitBatcher {
   }
 
   async #handleTooManyOperations({ commits, operations }: CommitBatch, error: unknown): Promise<void> {
-    if (operations > this.#limits.operations || commits.length === 1) await this.#limits.lowerOperationLimit(operations)
-    else await this.#limits.lowerOperationLimit(Math.min(operations, this.#limits.operations))
+    await this.#limits.lowerOperationLimit(operations)
     const fits = ({ encoded }: PendingCommit): boolean => encoded.operations + 1 <= this.#limits.operations
     for (const commit of commits)
       if (!fits(commit)) commit.reject(this.#limits.tooManyOperationsError(commit.encoded.operations, error))

@@ -137,7 +137,7 @@ export const toStoreError = (error: unknown): MusterError =>
     : new MusterError('STORE_FAILED', `etcd rejected the request: ${detailsOf(error)}`, {
         status: 503,
         cause: error,
-        ...(codeOf(error) === grpcCode.denied || codeOf(error) === grpcCode.unauthenticated || isAuthError(error)
+        ...(codeOf(error) === grpcCode.denied || isAuthError(error)
           ? { hint: "the user must have a role that may read and write every key that begins with the store's prefix" }
           : {}),
       })

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { errorCode, MusterError } from '../../../../lib/errors.js'
 import { flushFolderSync } from '../../../../lib/fs/durable-files.js'
+import { tryListFolder } from '../../../../lib/fs/folder.js'
 import { dataFolder, socketName } from '../arguments.js'
 import { findEtcds } from '../etcd-processes.js'
 import type { DiscardOptions } from '../types.js'
@@ -43,13 +44,8 @@ export function moveDataAside(directory: string): void {
 }
 
 /** Returns the paths of the data that was moved aside because it had diverged. Only the operator deletes it. */
-export function divergedCopies(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).flatMap(name => (/^diverged-\d+$/.test(name) ? join(directory, name) : []))
-  } catch {
-    return []
-  }
-}
+export const divergedCopies = (directory: string): readonly string[] =>
+  tryListFolder(directory).flatMap(name => (/^diverged-\d+$/.test(name) ? join(directory, name) : []))
 
 function retainDivergedData(directory: string): void {
   let number = 1

@@ -7,7 +7,7 @@ import { replaceFile } from '../../../../lib/fs/durable-files.js'
 import { ensureFolder } from '../../../../lib/fs/folder.js'
 import { dataFolder } from '../arguments.js'
 import { pollIntervalMs } from '../state-machine/timing.js'
-import type { EtcdProcess } from '../types.js'
+import type { EtcdStart, EtcdState } from '../types.js'
 import { hasEtcdData, moveDataAside } from './data-directory.js'
 import { seedDatabase } from './seed-database.js'
 import { startsAtSnapshot } from './wal-recovery.js'
@@ -36,7 +36,7 @@ export async function prepareDatabase(directory: string, revision: number | unde
  * snapshot, so new members receive a copy of the database instead.
  */
 export async function restartFromSnapshot(
-  etcd: Pick<EtcdProcess, 'state' | 'start' | 'stop'>,
+  etcd: { readonly state: EtcdState; start(start: EtcdStart): Promise<void>; stop(): Promise<void> },
   directory: string,
   clock: Clock,
 ): Promise<void> {

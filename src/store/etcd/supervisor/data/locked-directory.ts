@@ -1,27 +1,21 @@
-import { linkSync, renameSync, rmSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
+import { linkSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Clock } from '../../../../lib/async/clock.js'
-import type { Logger } from '../../../../lib/telemetry/index.js'
+import { tryStat } from '../../../../lib/fs/file-signature.js'
 import { EtcdLogParser } from '../logs/log-parser.js'
-import { MusterError, errorCode } from '../../../../lib/errors.js'
+import { MusterError, errorCode, unlessThrows } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../index.js'
 
 /** Locks etcd's directory against other agents with an `owner.json` file, and tails etcd's log while it is locked. */
 export class LockedDirectory {
   readonly #directory: string
-  readonly #clock: Clock
-  readonly #log: Logger
-  readonly #onSnapshot: () => void
+  readonly #openLog: () => EtcdLogParser
   #lock: DirectoryLock | undefined
   #parser: EtcdLogParser | undefined
 
-  /** @param onSnapshot see {@link EtcdLogParser} */
-  constructor(directory: string, clock: Clock, log: Logger, onSnapshot: () => void) {
-    this.#onSnapshot = onSnapshot
+  constructor(directory: string, openLog: () => EtcdLogParser) {
     this.#directory = directory
-    this.#clock = clock
-    this.#log = log
+    this.#openLog = openLog
   }
 
   /** Undefined while the directory is not locked. */
@@ -37,7 +31,7 @@ export class LockedDirectory {
   /** @throws MusterError ETCD_LOCKED while another process holds it */
   acquire(): void {
     this.#lock ??= lockDirectory(this.#directory)
-    this.#parser ??= new EtcdLogParser(this.#directory, this.#clock, this.#log, this.#onSnapshot)
+    this.#parser ??= this.#openLog()
   }
 
   release(): void {
@@ -64,11 +58,11 @@ function lockDirectory(directory: string): DirectoryLock {
   const temporary = `${file}.${process.pid}-${owner.token}`
   try {
     // On a disk that fails, the write below would hide that another agent runs.
-    assertHolderDead(directory, readOr(file, ''))
+    assertHolderDead(directory, readOrEmpty(file))
     // `link` fails if the lock exists, and makes the complete file appear atomically.
     writeFileSync(temporary, JSON.stringify(owner), { mode: 0o600 })
     while (!tryLink(temporary, file)) {
-      const text = readOr(file, '')
+      const text = readOrEmpty(file)
       assertHolderDead(directory, text)
       discardStale(file, text, `${temporary}.old`)
     }
@@ -78,9 +72,9 @@ function lockDirectory(directory: string): DirectoryLock {
   } finally {
     rmSync(temporary, { force: true })
   }
-  const lockStat = statOf(file)
+  const lockStat = tryStat(file)
   const isIntact = (): boolean => {
-    const stat = statOf(file)
+    const stat = tryStat(file)
     return stat !== undefined && stat.ino === lockStat?.ino && stat.dev === lockStat.dev
   }
   return {
@@ -105,14 +99,6 @@ function assertHolderDead(directory: string, text: string): void {
   })
 }
 
-function statOf(file: string) {
-  try {
-    return statSync(file)
-  } catch {
-    return undefined
-  }
-}
-
 function tryLink(from: string, to: string): boolean {
   try {
     linkSync(from, to)
@@ -127,17 +113,11 @@ function tryLink(from: string, to: string): boolean {
 function discardStale(file: string, text: string, aside: string): void {
   try {
     renameSync(file, aside)
-    if (readOr(aside, '') !== text) tryLink(aside, file)
+    if (readOrEmpty(aside) !== text) tryLink(aside, file)
     unlinkSync(aside)
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
   }
 }
 
-function readOr(file: string, fallback: string): string {
-  try {
-    return readSmallFile(file) ?? fallback
-  } catch {
-    return fallback
-  }
-}
+const readOrEmpty = (file: string): string => unlessThrows(() => readSmallFile(file)) ?? ''

@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, ftruncateSync, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
+import { unlessThrows } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import { recordedSync } from '../../../../lib/fs/failed-writes.js'
 import { parseLine, type EtcdLine } from './log-line.js'
@@ -20,13 +21,7 @@ const positionFile = (directory: string): string => join(directory, 'etcd.log.po
 export const openLogForWriting = (directory: string): number => openSync(logFile(directory), 'a', 0o600)
 
 /** Returns the whole log file; '' if it does not exist. */
-export function readLog(directory: string): string {
-  try {
-    return readFileSync(logFile(directory), 'utf8')
-  } catch {
-    return ''
-  }
-}
+export const readLog = (directory: string): string => unlessThrows(() => readFileSync(logFile(directory), 'utf8')) ?? ''
 
 /**
  * Tails etcd's log. The read position is saved in a sibling file, so that the next agent resumes there. A large log is
@@ -72,13 +67,8 @@ export class LogTail {
     const { size } = fstatSync(this.#file)
     const isIdle = this.#position === before && this.#partialLine.length === 0
     if (size === this.#position && (size > truncateAtBytes.always || (size > truncateAtBytes.whenIdle && isIdle)))
-      this.#tryWrite(() => {
-        this.#truncate()
-      })
-    else if (this.#position !== before)
-      this.#tryWrite(() => {
-        this.#savePosition()
-      })
+      this.#savePosition(true)
+    else if (this.#position !== before) this.#savePosition(false)
   }
 
   close(): void {
@@ -111,23 +101,21 @@ export class LogTail {
   }
 
   /** A disk that fails must not stop the reading. At worst, the next agent reads some lines again. */
-  #tryWrite(write: () => void): void {
+  #savePosition(truncates: boolean): void {
     try {
-      recordedSync(positionFile(this.#directory), write)
+      recordedSync(positionFile(this.#directory), () => {
+        if (truncates) this.#truncate()
+        writeSync(this.#positionFile, `${String(this.#position).padStart(positionDigits)}\n`, 0)
+      })
     } catch {
       // The failure is recorded.
     }
-  }
-
-  #savePosition(): void {
-    writeSync(this.#positionFile, `${String(this.#position).padStart(positionDigits)}\n`, 0)
   }
 
   #truncate(): void {
     ftruncateSync(this.#file, 0)
     this.#position = 0
     this.#partialLine = Buffer.alloc(0)
-    this.#savePosition()
   }
 
   #scheduleRead(): void {

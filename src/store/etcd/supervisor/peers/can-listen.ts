@@ -21,14 +21,7 @@ export async function listenableUrls(first: string, others: readonly string[]): 
     servers.push(server)
     free.push(url)
   }
-  await Promise.all(
-    servers.map(
-      server =>
-        new Promise(resolve => {
-          server.close(resolve)
-        }),
-    ),
-  )
+  await Promise.all(servers.map(server => new Promise(resolve => server.close(resolve))))
   return free
 }
 

@@ -2,8 +2,10 @@ import { X509Certificate } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { removeFileSync, replaceFileSync } from '../../../../lib/fs/durable-files.js'
-import { errorMessage } from '../../../../lib/errors.js'
+import { errorMessage, unlessThrows } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
+import { bareHost } from '../../../../lib/http/http-url.js'
+import { isWildcard } from '../../../../lib/net/listen.js'
 import { createAgentCertificate, type EncryptionKey } from '../../../../lib/tls/index.js'
 import type { EtcdProcessOptions } from '../options.js'
 import {
@@ -64,12 +66,9 @@ export class PeerCredentials {
 
   constructor(deps: PeerCredentialDeps) {
     this.#deps = deps
-    try {
-      // Without the certificate of the previous run, the leader would request a new one while the disk still fails.
-      this.#certificate = this.#readCertificate()
-    } catch {
-      // `prepare` reports an unreadable certificate.
-    }
+    // Without the certificate of the previous run, the leader would request a new one while the disk still fails.
+    // `prepare` reports an unreadable certificate.
+    this.#certificate = unlessThrows(() => this.#readCertificate())
   }
 
   /** The settings that etcd runs with, or will start with. */
@@ -239,8 +238,8 @@ export class PeerCredentials {
    */
   #addresses(): readonly string[] {
     const { bindAddress, advertiseAddress } = this.#deps.options
-    const previous = this.#deps.localUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
-    return [...new Set([advertiseAddress, bindAddress, ...previous])].filter(one => one !== '0.0.0.0' && one !== '::')
+    const previous = this.#deps.localUrls().map(url => bareHost(new URL(url)))
+    return [...new Set([advertiseAddress, bindAddress, ...previous])].filter(one => !isWildcard(one))
   }
 
   #read(name: string): string | undefined {

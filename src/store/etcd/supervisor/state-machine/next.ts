@@ -32,10 +32,11 @@ const handlersByPhase: { readonly [Kind in SupervisorPhase['kind']]: PhaseHandle
 }
 
 /**
- * Returns the next state and the actions for an event. An event that the current phase does not handle is ignored.
- * Pure: the caller performs the actions and feeds their results back as events.
+ * Returns the next state and the actions for an event. The result of an outdated probe is ignored, and so is an event
+ * that the current phase does not handle. Pure: the caller performs the actions and feeds their results back as events.
  */
 export function next(state: SupervisorState, event: SupervisorEvent): SupervisorTransition {
+  if ('probeId' in event && event.probeId !== state.lastProbeId) return { state, actions: [] }
   // The compiler cannot tell that the handler matches both this phase and this event.
   const handler = handlersByPhase[state.phase.kind][event.on] as
     | ((current: SupervisorState, event: SupervisorEvent) => SupervisorTransition)

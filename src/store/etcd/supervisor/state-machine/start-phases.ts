@@ -98,8 +98,7 @@ export const launching: PhaseHandlers<'launching'> = {
 }
 
 export const booting: PhaseHandlers<'booting'> = {
-  'boot-probed': (current, { probeId, isUp, at }) => {
-    if (probeId !== current.lastProbeId) return stay(current)
+  'boot-probed': (current, { isUp, at }) => {
     const { child } = current.phase
     if (!isUp) return stay(current, { do: 'start-timer', ms: pollIntervalMs.starting })
     return probe(
@@ -109,10 +108,8 @@ export const booting: PhaseHandlers<'booting'> = {
       { do: 'finish-start-call', failure: undefined },
     )
   },
-  'boot-probe-failed': (current, { probeId, error }) =>
-    probeId === current.lastProbeId
-      ? stopProcess(current, current.phase.child, 'starting', { do: 'fail-start', error })
-      : stay(current),
+  'boot-probe-failed': (current, { error }) =>
+    stopProcess(current, current.phase.child, 'starting', { do: 'fail-start', error }),
   'timer': current => probe(current, current.phase, { about: 'booting', child: current.phase.child }),
   'exited': (current, exit) => {
     const { cause, state } = causeOfExit(current, exit)

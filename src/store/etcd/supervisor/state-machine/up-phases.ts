@@ -20,8 +20,7 @@ import {
  */
 
 export const up: PhaseHandlers<'up'> = {
-  'clients-probed': (current, { probeId, servesClients }) => {
-    if (probeId !== current.lastProbeId) return stay(current)
+  'clients-probed': (current, { servesClients }) => {
     const { phase } = current
     if (servesClients) return probe(current, { ...phase, hasServed: true }, { about: 'client-api-members' })
     // Without a quorum only the peer port lists the members.
@@ -29,22 +28,17 @@ export const up: PhaseHandlers<'up'> = {
       ? schedulePoll(current, pollIntervalMs.starting)
       : probe(current, phase, { about: 'peer-port-members' })
   },
-  'client-api-members-read': (current, { probeId, areAddressesCurrent }) =>
-    probeId === current.lastProbeId
-      ? schedulePoll(current, areAddressesCurrent ? pollIntervalMs.settled : pollIntervalMs.settling)
-      : stay(current),
-  'peer-port-members-read': (current, { probeId, needsProxy }) => {
-    if (probeId !== current.lastProbeId) return stay(current)
-    return needsProxy ? restartWithChanges(current) : schedulePoll(current, pollIntervalMs.starting)
-  },
+  'client-api-members-read': (current, { areAddressesCurrent }) =>
+    schedulePoll(current, areAddressesCurrent ? pollIntervalMs.settled : pollIntervalMs.settling),
+  'peer-port-members-read': (current, { needsProxy }) =>
+    needsProxy ? restartWithChanges(current) : schedulePoll(current, pollIntervalMs.starting),
   'timer': current => probe(current, current.phase, { about: 'serving' }),
   'proxy-needed': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
   // etcd serves clients once it has applied its own announcement (`publish` in `etcdserver/server.go`). If that arrives
   // inside a snapshot, etcd does not notice, and repeats it only after about 7 s. A restart is faster.
   'snapshot-applied': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
   'peer-tls-changed': restartWithChanges,
-  'directory-lost': (current, { probeId }) => {
-    if (probeId !== current.lastProbeId) return stay(current)
+  'directory-lost': current => {
     const { child, since, backOffMs } = current.phase
     return stopProcess(current, child, publicState(current.phase), { do: 'handle-exit', since, backOffMs })
   },
@@ -63,8 +57,7 @@ export const up: PhaseHandlers<'up'> = {
 }
 
 export const preStop: PhaseHandlers<'pre-stop'> = {
-  'client-api-members-read': (current, { probeId }) =>
-    probeId === current.lastProbeId ? finishPreStop(current, current.phase) : stay(current),
+  'client-api-members-read': current => finishPreStop(current, current.phase),
   'timer': current => finishPreStop(current, current.phase),
   'exited': current => toStopped(current),
 }

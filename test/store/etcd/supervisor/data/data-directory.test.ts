@@ -5,6 +5,7 @@ import t from 'tap'
 import { discardEtcdData } from '../../../../../src/store/etcd/supervisor/data/data-directory.js'
 import { LockedDirectory } from '../../../../../src/store/etcd/supervisor/data/locked-directory.js'
 import { recoverWal } from '../../../../../src/store/etcd/supervisor/data/wal-recovery.js'
+import { EtcdLogParser } from '../../../../../src/store/etcd/supervisor/logs/log-parser.js'
 import { FakeClock } from '../../../../support/fake-clock.js'
 import { recordFlushes } from '../../../../support/flushes.js'
 import { RecordingLog } from '../../../../support/recording-log.js'
@@ -23,7 +24,8 @@ void t.test('the last discarded data and all diverged data are retained, and eac
 
 void t.test("a locked directory cannot be locked again, and a release does not remove another's lock", async t => {
   const directory = temporaryDirectory(t)
-  const open = () => new LockedDirectory(directory, new FakeClock(), new RecordingLog(), () => undefined)
+  const open = () =>
+    new LockedDirectory(directory, () => new EtcdLogParser(directory, new FakeClock(), new RecordingLog()))
   const first = open()
   const second = open()
   const third = open()
