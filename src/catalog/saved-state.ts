@@ -1,5 +1,5 @@
 import { filtering, visiting, type Work } from '../lib/async/in-slices.js'
-import { MusterError } from '../lib/errors.js'
+import { MusterError, unlessThrows } from '../lib/errors.js'
 import { sameName } from '../lib/text/same-name.js'
 import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
@@ -134,11 +134,7 @@ export function readEntry<Value>(
   decode: (entry: StoreEntry) => Value,
 ): Value | undefined {
   if (tableOf(key) !== table) return undefined
-  try {
-    return decode({ key, value, created: revision(1), modified: revision(1) })
-  } catch {
-    return undefined
-  }
+  return unlessThrows(() => decode({ key, value, created: revision(1), modified: revision(1) }))
 }
 
 /** Limits per transaction that every store accepts. An external etcd allows 128 operations and 1.5 MiB. */

@@ -10,32 +10,15 @@ import type { Tables } from './tables.js'
 import type { Topic, Topics, TouchedTopics } from './topics.js'
 import type { Check, Instance, Service } from './types.js'
 
-export interface HealthReads {
-  /** Returns all instances of a service, sorted by node name, then service ID (byte order). */
-  instances(service: string): readonly Instance[]
-  /** Returns stored checks with the statuses that {@link instances} reports. */
-  corrected(checks: readonly Check[]): readonly Check[]
-  /** Returns the checks that have a status after that correction, or all checks for `any`. */
-  inState(state: string): readonly Check[]
-  /**
-   * Makes these reads report an agent's local state where the stored state differs, or with undefined ends that. Call
-   * it regularly while the agent cannot sync. Returns whether the reads have changed: no index advances, so the caller
-   * must then clear the caches of responses, before the woken waiters run.
-   */
-  correct(own: OwnHealth | undefined): boolean
-  readonly topics: {
-    /** Covers a service's instances, their checks, and their nodes (address, meta, node checks). */
-    instances(service: string): Topic
-  }
-}
-
 /**
  * A blocking query that arrives after a correction has the current index, and cannot know that it has missed one. The
  * waiters are therefore woken again at every nth call of `correct`.
  */
 const callsPerWake = 10
 
-export class ServiceHealth implements HealthReads {
+export type HealthReads = Omit<ServiceHealth, 'invalidate'>
+
+export class ServiceHealth {
   readonly #tables: Pick<Tables, 'nodes' | 'services' | 'checks'>
   /** Joined instances by service, cached until the service's topic advances. This is the hot path for DNS and HTTP. */
   readonly #instances = new Map<string, readonly Instance[]>()
@@ -47,29 +30,39 @@ export class ServiceHealth implements HealthReads {
   /** The topics that any correction has concerned since the agent last synced. */
   readonly #correctedTopics = new Set<Topic>()
   #calls = 0
-  readonly topics: HealthReads['topics']
+  readonly topics = {
+    /** Covers a service's instances, their checks, and their nodes (address, meta, node checks). */
+    instances: (service: string): Topic => this.#registry.of(this.#tables.services.byNameTopics, service.toLowerCase()),
+  }
 
   constructor(registry: Topics, tables: Pick<Tables, 'nodes' | 'services' | 'checks'>) {
     this.#tables = tables
     this.#registry = registry
-    this.topics = { instances: service => registry.of(tables.services.byNameTopics, service.toLowerCase()) }
   }
 
+  /** Returns all instances of a service, sorted by node name, then service ID (byte order). */
   instances(service: string): readonly Instance[] {
     const stored = this.#storedInstances(service)
     return this.#corrections === undefined ? stored : correctedInstances(this.#corrections, stored)
   }
 
+  /** Returns stored checks with the statuses that {@link instances} reports. */
   corrected(checks: readonly Check[]): readonly Check[] {
     return this.#corrections === undefined ? checks : correctedChecks(this.#corrections, checks)
   }
 
+  /** Returns the checks that have a status after that correction, or all checks for `any`. */
   inState(state: string): readonly Check[] {
     const { checks } = this.#tables
     if (this.#corrections === undefined) return checks.inState(state)
     return this.corrected(checks.inState('any')).filter(({ status }) => state === 'any' || status === state)
   }
 
+  /**
+   * Makes these reads report an agent's local state where the stored state differs, or with undefined ends that. Call
+   * it regularly while the agent cannot sync. Returns whether the reads have changed: no index advances, so the caller
+   * must then clear the caches of responses, before the woken waiters run.
+   */
   correct(own: OwnHealth | undefined): boolean {
     const corrections = own && correctionsOf(own, this.#tables)
     const signature = corrections === undefined ? '' : signatureOf(corrections)

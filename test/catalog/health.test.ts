@@ -1,5 +1,5 @@
 import t from 'tap'
-import { aggregatedStatus, isPassing, worstStatus } from '../../src/catalog/index.js'
+import { isPassing, worstStatus } from '../../src/catalog/index.js'
 import type { Check, Instance } from '../../src/catalog/index.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'
@@ -19,61 +19,53 @@ const instance = (checks: readonly Check[]): Instance => ({
 
 const maintenance = (id: string): Check => check('critical', id)
 
-for (const { name, checks, passing, worst, aggregated } of [
-  { name: 'a service without checks is passing', checks: [], passing: true, worst: 'passing', aggregated: 'passing' },
+for (const { name, checks, passing, worst } of [
+  { name: 'a service without checks is passing', checks: [], passing: true, worst: 'passing' },
   {
     name: 'a service instance whose checks all pass is passing',
     checks: [check('passing'), check('passing')],
     passing: true,
     worst: 'passing',
-    aggregated: 'passing',
   },
   {
     name: 'a service instance with a warning check and a passing check has the status warning',
     checks: [check('warning'), check('passing')],
     passing: false,
     worst: 'warning',
-    aggregated: 'warning',
   },
   {
     name: 'a critical check followed by a warning makes a service instance critical',
     checks: [check('critical'), check('warning')],
     passing: false,
     worst: 'critical',
-    aggregated: 'critical',
   },
   {
     name: 'a warning followed by a critical check makes a service instance critical',
     checks: [check('warning'), check('critical')],
     passing: false,
     worst: 'critical',
-    aggregated: 'critical',
   },
   {
-    name: 'an unknown check status is not passing, and makes the aggregated health status an empty string',
+    name: 'an unknown check status is not passing, and does not count for the worst status',
     checks: [check('odd'), check('passing')],
     passing: false,
     worst: 'passing',
-    aggregated: '',
   },
   {
-    name: 'node maintenance makes the aggregated health status of a service instance "maintenance"',
+    name: 'node maintenance makes a service instance critical',
     checks: [maintenance('_node_maintenance'), check('passing')],
     passing: false,
     worst: 'critical',
-    aggregated: 'maintenance',
   },
   {
-    name: 'service maintenance takes precedence over a critical check in the aggregated health status',
+    name: 'a service instance in maintenance with a critical check is critical',
     checks: [check('critical'), maintenance('_service_maintenance:web')],
     passing: false,
     worst: 'critical',
-    aggregated: 'maintenance',
   },
 ] as const) {
   void t.test(name, async t => {
     t.equal(isPassing(instance(checks)), passing)
     t.equal(worstStatus(checks), worst)
-    t.equal(aggregatedStatus(checks), aggregated)
   })
 }

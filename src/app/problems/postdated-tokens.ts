@@ -24,7 +24,7 @@ export const postdatedTokenProblems =
       expirationTime = 0,
     }: {
       createTime: number
-      expirationTime?: number
+      expirationTime?: number | undefined
     }): boolean => createTime > now + toleranceMs && expirationTime > createTime
     const problem = (noun: string, ids: readonly string[], command: string): Problem | [] => {
       if (ids.length === 0) return []

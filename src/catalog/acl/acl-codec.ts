@@ -1,68 +1,17 @@
 import { declaredAclKinds, bindTypes } from '../../policy/index.js'
 import { isObject } from '../../lib/data/plain-data.js'
-import { FieldTable, required, requiredOneOf, type FieldsOf } from '../../model/catalog/field-table.js'
 import type { StoreEntry } from '../../store/index.js'
 import { bytes, entryCodec, parse, revisionsOf, text, unreadable } from '../fields.js'
-import type {
-  AclOrigin,
-  AclOriginData,
-  AuthMethodData,
-  BindingRule,
-  BindingRuleData,
-  Grants,
-  PolicyData,
-  RoleData,
-  TokenData,
+import {
+  type AclOrigin,
+  type AclOriginData,
+  type BindingRule,
+  type BindingRuleData,
+  policyFields,
+  roleFields,
+  tokenFields,
+  authMethodFields,
 } from './types.js'
-
-export const policyFields = new FieldTable<PolicyData>({
-  id: required('string', 'ID'),
-  name: required('string', 'Name'),
-  description: required('string', 'Description'),
-  rules: required('string', 'Rules'),
-  datacenters: required('strings', 'Datacenters'),
-})
-
-const grants: FieldsOf<Grants> = {
-  policies: required('strings'),
-  serviceIdentities: required({ structs: { service: 'string', datacenters: 'strings' } }),
-  nodeIdentities: required({ structs: { node: 'string', datacenter: 'string' } }),
-  templatedPolicies: required({ structs: { template: 'string', name: 'string', datacenters: 'strings' } }),
-}
-
-const roleFields = new FieldTable<RoleData>({
-  id: required('string'),
-  name: required('string'),
-  description: required('string'),
-  ...grants,
-})
-
-const tokenFields = new FieldTable<TokenData>({
-  accessor: required('string'),
-  secret: required('string'),
-  description: required('string'),
-  ...grants,
-  roles: required('strings'),
-  local: required('boolean'),
-  createTime: required('number'),
-  expirationTime: { shape: 'number' },
-  login: { shape: { struct: { method: 'string', instance: 'string' } } },
-  boundNode: { shape: 'string' },
-  boundDatacenter: { shape: 'string' },
-  type: requiredOneOf('', 'client', 'management'),
-  rules: required('string'),
-})
-
-const authMethodFields = new FieldTable<AuthMethodData>({
-  name: required('string'),
-  type: requiredOneOf('jwt', 'kubernetes'),
-  displayName: required('string'),
-  description: required('string'),
-  maxTokenTtl: required('number'),
-  tokenLocality: requiredOneOf('', 'local', 'global'),
-  config: required('object'),
-  instance: required('string'),
-})
 
 export const { encode: encodePolicy, decode: decodePolicy } = entryCodec(policyFields)
 export const { encode: encodeRole, decode: decodeRole } = entryCodec(roleFields)

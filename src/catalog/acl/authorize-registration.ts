@@ -3,6 +3,7 @@ import type { Caller } from '../../model/acl/access.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { MusterError } from '../../lib/errors.js'
+import type { DeregisterRequest } from '../commands/deregister.js'
 import type { DraftReads } from '../commands/kv/key-draft.js'
 import type { RegisterRequest } from '../commands/register.js'
 import { entryId } from '../entry-id.js'
@@ -128,11 +129,7 @@ function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>,
 export function authorizeDeregister(
   caller: Caller,
   state: DraftReads,
-  {
-    node,
-    serviceId = '',
-    checkId = '',
-  }: { readonly node: string; readonly serviceId?: string; readonly checkId?: string },
+  { node, serviceId = '', checkId = '' }: DeregisterRequest,
 ): void {
   checkBoundNode(caller, node)
   const nodeName = nodeNamed(state, node)?.node ?? node

@@ -1,5 +1,5 @@
 import type { JoinScope } from '../../model/acl/join-scope.js'
-import { FieldTable, required } from '../../model/catalog/field-table.js'
+import { FieldTable, required, fieldTable, optional, type DataOf } from '../../model/catalog/field-table.js'
 import { entryCodec } from '../fields.js'
 import type { Revisions } from '../types.js'
 
@@ -18,18 +18,20 @@ export interface JoinTokenData extends JoinScope {
 }
 
 /** A machine that has enrolled, or one that was removed. */
-export interface EnrollmentData {
-  readonly node: string
-  readonly nodeId: string
-  readonly server: boolean
-  readonly ephemeral: boolean
+const enrollmentFields = fieldTable({
+  node: required('string'),
+  nodeId: required('string'),
+  server: required('boolean'),
+  ephemeral: required('boolean'),
   /** The hash of the join token that it used; '' for a removed machine that never enrolled. */
-  readonly joinToken: string
+  joinToken: required('string'),
   /** The accessor IDs of its tokens. */
-  readonly tokens: readonly string[]
+  tokens: required('strings'),
   /** Set once it is removed. No earlier than the `createTime` of any join token that existed then. */
-  readonly removeTime?: number
-}
+  removeTime: optional('number'),
+})
+
+export type EnrollmentData = DataOf<typeof enrollmentFields>
 
 /** The `node` of a removed machine whose name another machine has taken. */
 export const namelessRemoval = (nodeId: string): string => `removed:${nodeId}`
@@ -55,14 +57,4 @@ export const { encode: encodeJoinToken, decode: decodeJoinToken } = entryCodec(
   }),
 )
 
-export const { encode: encodeEnrollment, decode: decodeEnrollment } = entryCodec(
-  new FieldTable<EnrollmentData>({
-    node: required('string'),
-    nodeId: required('string'),
-    server: required('boolean'),
-    ephemeral: required('boolean'),
-    joinToken: required('string'),
-    tokens: required('strings'),
-    removeTime: { shape: 'number' },
-  }),
-)
+export const { encode: encodeEnrollment, decode: decodeEnrollment } = entryCodec(enrollmentFields)

@@ -1,6 +1,13 @@
+import {
+  fieldTable,
+  optional,
+  required,
+  requiredOneOf,
+  type DataOf,
+  type FieldsOf,
+} from '../../model/catalog/field-table.js'
 import type {
   DeclaredAclKind,
-  AuthMethodType,
   BoundPattern,
   NodeIdentity,
   ServiceIdentity,
@@ -16,13 +23,15 @@ export const readOnlyPolicyId = `${reservedPrefix}02`
 export const anonymousSecret = 'anonymous'
 
 /** A policy without its revisions. An empty `datacenters` means all datacenters. */
-export interface PolicyData {
-  readonly id: string
-  readonly name: string
-  readonly description: string
-  readonly rules: string
-  readonly datacenters: readonly string[]
-}
+export const policyFields = fieldTable({
+  id: required('string', 'ID'),
+  name: required('string', 'Name'),
+  description: required('string', 'Description'),
+  rules: required('string', 'Rules'),
+  datacenters: required('strings', 'Datacenters'),
+})
+
+export type PolicyData = DataOf<typeof policyFields>
 
 /** What a token or role grants. Policy IDs may refer to deleted policies. */
 export interface Grants {
@@ -32,62 +41,72 @@ export interface Grants {
   readonly templatedPolicies: readonly TemplatedPolicy[]
 }
 
-/** A named set of permissions that tokens can link to. */
-export interface RoleData extends Grants {
-  readonly id: string
-  readonly name: string
-  readonly description: string
+const grants: FieldsOf<Grants> = {
+  policies: required('strings'),
+  serviceIdentities: required({ structs: { service: 'string', datacenters: 'strings' } }),
+  nodeIdentities: required({ structs: { node: 'string', datacenter: 'string' } }),
+  templatedPolicies: required({ structs: { template: 'string', name: 'string', datacenters: 'strings' } }),
 }
 
-/**
- * The auth method that issued a token. `instance` distinguishes successive methods with the same name, and is '' for a
- * method of the primary datacenter.
- */
-export interface LoginSource {
-  readonly method: string
-  readonly instance: string
-}
+/** A named set of permissions that tokens can link to. */
+export const roleFields = fieldTable({
+  id: required('string'),
+  name: required('string'),
+  description: required('string'),
+  ...grants,
+})
+
+export type RoleData = DataOf<typeof roleFields>
 
 /**
  * A token without its revisions. `accessor` is its public ID and `secret` the credential. Times are in Unix
  * milliseconds. `type` and `rules` belong to the legacy ACL system; `type` is '' for other tokens.
  */
-export interface TokenData extends Grants {
-  readonly accessor: string
-  readonly secret: string
-  readonly description: string
+export const tokenFields = fieldTable({
+  accessor: required('string'),
+  secret: required('string'),
+  description: required('string'),
+  ...grants,
   /** Role IDs. May refer to deleted roles. */
-  readonly roles: readonly string[]
+  roles: required('strings'),
   /** Valid in this datacenter only. */
-  readonly local: boolean
-  readonly createTime: number
-  readonly expirationTime?: number
-  readonly login?: LoginSource
+  local: required('boolean'),
+  createTime: required('number'),
+  expirationTime: optional('number'),
+  /**
+   * The auth method that issued it. `instance` distinguishes successive methods with the same name, and is '' for a
+   * method of the primary datacenter.
+   */
+  login: optional({ struct: { method: 'string', instance: 'string' } }),
   /** The name of the only node that the token may change, whatever its policies allow. Final once set. */
-  readonly boundNode?: string
+  boundNode: optional('string'),
   /** The datacenter of `boundNode`. A local token may omit it. */
-  readonly boundDatacenter?: string
-  readonly type: '' | 'client' | 'management'
-  readonly rules: string
-}
+  boundDatacenter: optional('string'),
+  type: requiredOneOf('', 'client', 'management'),
+  rules: required('string'),
+})
+
+export type TokenData = DataOf<typeof tokenFields>
 
 /**
  * A way to log in: an external service that verifies identities. `config` depends on the type, and is validated by its
  * users.
  */
-export interface AuthMethodData {
-  readonly name: string
-  readonly type: AuthMethodType
-  readonly displayName: string
-  readonly description: string
+export const authMethodFields = fieldTable({
+  name: required('string'),
+  type: requiredOneOf('jwt', 'kubernetes'),
+  displayName: required('string'),
+  description: required('string'),
   /** Token lifetime; 0 means no expiry. */
-  readonly maxTokenTtl: Duration
+  maxTokenTtl: required<'number', Duration>('number'),
   /** '' is the same as `local`. */
-  readonly tokenLocality: '' | 'local' | 'global'
-  readonly config: Readonly<Record<string, unknown>>
+  tokenLocality: requiredOneOf('', 'local', 'global'),
+  config: required('object'),
   /** Distinguishes this method, and its tokens, from deleted methods with the same name. */
-  readonly instance: string
-}
+  instance: required('string'),
+})
+
+export type AuthMethodData = DataOf<typeof authMethodFields>
 
 /** Determines what a token issued by an auth method is granted. */
 export interface BindingRuleData extends BoundPattern {

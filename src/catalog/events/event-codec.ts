@@ -1,16 +1,6 @@
 import { objectsOf } from '../../lib/data/plain-data.js'
-import { FieldTable, required } from '../../model/catalog/field-table.js'
 import { entryCodec, readRemote } from '../fields.js'
-import type { EventData, UserEvent } from './types.js'
-
-const eventFields = new FieldTable<EventData>({
-  id: required('string'),
-  name: required('string'),
-  payload: required('string'),
-  nodeFilter: required('string'),
-  serviceFilter: required('string'),
-  tagFilter: required('string'),
-})
+import { type UserEvent, eventFields } from './types.js'
 
 export const { encode: encodeEvent, decode: decodeEvent } = entryCodec(eventFields)
 

@@ -2,7 +2,6 @@ import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { picked } from '../../lib/data/picked.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import { FieldTable, required } from '../../model/catalog/field-table.js'
 import type { StoreEntry } from '../../store/index.js'
 import { bytes, entryCodec, number, parse, revisionsOf, text, stringMap } from '../fields.js'
 import {
@@ -10,24 +9,12 @@ import {
   type Absence,
   type AgentInfo,
   type AutopilotRecord,
-  type LeaseMarkerData,
   type MemberData,
   type MemberRecord,
   type WanServer,
+  agentFields,
+  leaseMarkFields,
 } from './types.js'
-
-const agentFields = new FieldTable<AgentInfo>({
-  id: required('string'),
-  name: required('string'),
-  datacenter: required('string'),
-  address: required('string'),
-  wanAddress: required('string'),
-  ports: required({ struct: { raft: 'number', lan: 'number', wan: 'number' } }),
-  build: required('string'),
-  server: required('boolean'),
-  acls: { shape: 'boolean', oneOf: [true] },
-  clusterId: { shape: 'string' },
-})
 
 export const encodeMember = ({ info, tags, state, probeKey, bootId, absence }: MemberData): Uint8Array =>
   bytes({ info: agentFields.read(info), tags, state, probeKey, bootId, absence })
@@ -58,12 +45,6 @@ export function decodeAbsence(value: unknown): Absence | undefined {
   if (reason !== 'restarting') return undefined
   return { reason, since: number(since, 0), until: number(until, 0), leaves: leaves === true }
 }
-
-const leaseMarkFields = new FieldTable<LeaseMarkerData>({
-  lease: required('string'),
-  ttl: required('number'),
-  holder: required('string'),
-})
 
 export const { encode: encodeLeaseMark, decode: decodeLeaseMark } = entryCodec(leaseMarkFields)
 

@@ -1,25 +1,30 @@
 import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import type { Duration } from '../../lib/time/duration.js'
+import { fieldTable, optional, required, type DataOf, type Field } from '../../model/catalog/field-table.js'
 import type { LeaseId } from '../../store/index.js'
 import type { Revisions } from '../types.js'
 
+const onlyTrue: Field<true | undefined> = { shape: 'boolean', oneOf: [true] }
+
 /** An agent's identity and addresses. `lan` and `wan` are cluster ports and `raft` is its etcd port; 0 means none. */
-export interface AgentInfo {
+export const agentFields = fieldTable({
   /** Node ID. Stable across name and address changes. */
-  readonly id: string
-  readonly name: string
-  readonly datacenter: string
+  id: required('string'),
+  name: required('string'),
+  datacenter: required('string'),
   /** IP address without a port. */
-  readonly address: string
-  readonly wanAddress: string
-  readonly ports: { readonly raft: number; readonly lan: number; readonly wan: number }
-  readonly build: string
-  readonly server: boolean
+  address: required('string'),
+  wanAddress: required('string'),
+  ports: required({ struct: { raft: 'number', lan: 'number', wan: 'number' } }),
+  build: required('string'),
+  server: required('boolean'),
   /** Set only if ACLs are enabled. */
-  readonly acls?: true | undefined
+  acls: onlyTrue,
   /** Set only in WAN messages and records, and not by earlier releases. */
-  readonly clusterId?: string | undefined
-}
+  clusterId: optional('string'),
+})
+
+export type AgentInfo = DataOf<typeof agentFields>
 
 const memberStatuses = ['alive', 'leaving', 'left', 'failed'] as const
 
@@ -52,11 +57,13 @@ export interface MemberData {
 export interface MemberRecord extends MemberData, Revisions {}
 
 /** The value of a leased key: its lease ID, so that any server can renew it, and the writer's node ID. */
-export interface LeaseMarkerData {
-  readonly lease: LeaseId
-  readonly ttl: Duration
-  readonly holder: string
-}
+export const leaseMarkFields = fieldTable({
+  lease: required<'string', LeaseId>('string'),
+  ttl: required<'number', Duration>('number'),
+  holder: required('string'),
+})
+
+export type LeaseMarkerData = DataOf<typeof leaseMarkFields>
 
 /** A leased key. It exists until its lease ends. */
 export interface LeaseMarker extends LeaseMarkerData, Revisions {}

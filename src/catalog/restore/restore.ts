@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { Clock } from '../../lib/async/clock.js'
 import { runInSlices } from '../../lib/async/in-slices.js'
 import { pause } from '../../lib/async/pause.js'
+import { chunks } from '../../lib/data/chunks.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import type { Revision, Snapshot, Store, Transaction, WriteQuota } from '../../store/index.js'
@@ -158,10 +159,8 @@ const lockDelayNote = (delay: Duration): string =>
   `no lock can be acquired for ${formatDuration(delay)}, so that the programs that held one in the snapshot's cluster can stop`
 
 async function endSessions({ lock }: LockedDeps, sessions: readonly Session[], reason: string): Promise<void> {
-  for (let at = 0; at < sessions.length; at += concurrentSessions)
-    await Promise.all(
-      sessions.slice(at, at + concurrentSessions).map(({ id }) => lock.execute(destroySession(id), { reason })),
-    )
+  for (const some of chunks(sessions, concurrentSessions))
+    await Promise.all(some.map(({ id }) => lock.execute(destroySession(id), { reason })))
 }
 
 async function waitingForStore<Result>(clock: Clock, commit: () => Promise<Result>): Promise<Result> {

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { CatalogWrites } from '../api.js'
@@ -6,15 +7,10 @@ import type { Catalog } from '../catalog.js'
 import { destroySession } from '../commands/session.js'
 import type { Session } from './types.js'
 
-/** The subset of the telemetry logger that the reaper uses. */
-export interface ReaperLog {
-  warn(message: string, fields: Readonly<Record<string, unknown>>): void
-}
-
 export interface SessionReaperDeps {
   readonly catalog: Pick<Catalog, 'watchSessions'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
-  readonly log?: ReaperLog
+  readonly log?: Pick<Logger, 'warn'>
 }
 
 /** Consul expires a session after twice its TTL, and clients rely on that. */

@@ -1,4 +1,5 @@
 import type { Duration } from '../../lib/time/duration.js'
+import { fieldTable, required, requiredOneOf, type DataOf } from '../../model/catalog/field-table.js'
 import type { Revisions } from '../types.js'
 
 /** What happens to a session's locked keys when it is invalidated. */
@@ -8,17 +9,19 @@ export type SessionBehavior = 'release' | 'delete'
  * `ttl` is stored as written (`60s`), or '' for none. `nodeChecks`, `serviceChecks` and the legacy `checks` are IDs of
  * checks on the node that must not be critical. `lockDelay` is reported as given but capped at a minute when applied.
  */
-export interface SessionData {
-  readonly id: string
-  readonly name: string
-  readonly node: string
-  readonly lockDelay: Duration
-  readonly behavior: SessionBehavior
-  readonly ttl: string
-  readonly nodeChecks: readonly string[]
-  readonly serviceChecks: readonly string[]
-  readonly checks: readonly string[]
-}
+export const sessionFields = fieldTable({
+  id: required('string'),
+  name: required('string'),
+  node: required('string'),
+  lockDelay: required<'number', Duration>('number'),
+  behavior: requiredOneOf('release', 'delete'),
+  ttl: required('string'),
+  nodeChecks: required('strings'),
+  serviceChecks: required('strings'),
+  checks: required('strings'),
+})
+
+export type SessionData = DataOf<typeof sessionFields>
 
 /** Sessions are immutable. */
 export interface Session extends SessionData, Revisions {}

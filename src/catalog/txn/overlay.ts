@@ -23,6 +23,15 @@ type KeyWrite = Exclude<PlannedWrite, RangeDelete>
 
 /** The catalog overlaid with the writes of a transaction's earlier operations. */
 export class Overlay implements DraftReads {
+  readonly unreadableKeys: DraftReads['unreadableKeys']
+  readonly revision: Revision
+  readonly queries: DraftReads['queries']
+  readonly members: DraftReads['members']
+  readonly enrollments: DraftReads['enrollments']
+  readonly tokens: DraftReads['tokens']
+  readonly mirror: DraftReads['mirror']
+  readonly origins: DraftReads['origins']
+  readonly digests: DraftReads['digests']
   readonly #base: DraftReads
   readonly #nodes: Layer<Node> = new Map()
   readonly #services: Layer<Service> = new Map()
@@ -113,34 +122,15 @@ export class Overlay implements DraftReads {
 
   constructor(base: DraftReads) {
     this.#base = base
-  }
-
-  get unreadableKeys(): DraftReads['unreadableKeys'] {
-    return this.#base.unreadableKeys
-  }
-  get revision(): Revision {
-    return this.#base.revision
-  }
-  get queries(): DraftReads['queries'] {
-    return this.#base.queries
-  }
-  get members(): DraftReads['members'] {
-    return this.#base.members
-  }
-  get enrollments(): DraftReads['enrollments'] {
-    return this.#base.enrollments
-  }
-  get tokens(): DraftReads['tokens'] {
-    return this.#base.tokens
-  }
-  get mirror(): DraftReads['mirror'] {
-    return this.#base.mirror
-  }
-  get origins(): DraftReads['origins'] {
-    return this.#base.origins
-  }
-  get digests(): DraftReads['digests'] {
-    return this.#base.digests
+    this.unreadableKeys = base.unreadableKeys
+    this.revision = base.revision
+    this.queries = base.queries
+    this.members = base.members
+    this.enrollments = base.enrollments
+    this.tokens = base.tokens
+    this.mirror = base.mirror
+    this.origins = base.origins
+    this.digests = base.digests
   }
 
   /** Applies writes to the overlay. */

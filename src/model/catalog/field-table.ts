@@ -1,6 +1,7 @@
 import { sameData, type Fields } from '../../lib/data/plain-data.js'
+import type { DecodedObject } from '../../lib/json/decoders.js'
 import { capitalized } from '../../lib/text/capitalized.js'
-import { coerce, hasShape, toApiForm, type Shape } from './shape.js'
+import { coerce, hasShape, toApiForm, type Shape, type ValueOf } from './shape.js'
 
 /** Describes one field of a catalog record. A field without a `default` is optional. */
 export interface Field<Value = unknown> {
@@ -22,13 +23,18 @@ export interface Field<Value = unknown> {
 /** A description of every field of `Data`. The compiler rejects a table that lacks one. */
 export type FieldsOf<Data> = { readonly [Key in keyof Required<Data>]: Field<Data[Key]> }
 
-/** Describes a field that is always stored, and is read as empty ('', 0, false, [] or {}) if it is missing. */
-export const required = (shape: Shape, api?: string): Field<never> => ({
+/**
+ * Describes a field that is always stored, and is read as empty ('', 0, false, [] or {}) if it is missing. `Value` may
+ * be narrower than the shape, as a duration is.
+ */
+export const required = <const Some extends Shape, Value = ValueOf<Some>>(shape: Some, api?: string): Field<Value> => ({
   shape,
   ...(api !== undefined && { api }),
-  default: (coerce(shape, undefined, unchanged) ?? {}) as never,
+  default: (coerce(shape, undefined, unchanged) ?? {}) as Value,
   alwaysStored: true,
 })
+
+export const optional = <const Some extends Shape>(shape: Some): Field<ValueOf<Some> | undefined> => ({ shape })
 
 /** Describes a string that is always stored and has one of the values. Anything else is read as the first. */
 export const requiredOneOf = <const Value extends string>(first: Value, ...others: Value[]): Field<Value> => ({
@@ -129,6 +135,16 @@ export class FieldTable<Data extends object> {
     return data as Data
   }
 }
+
+/** Like the constructor, but infers the type of the record from its fields. */
+export const fieldTable = <Described extends object>(fields: Described): FieldTable<RecordOf<Described>> =>
+  new FieldTable(fields as FieldsOf<RecordOf<Described>>)
+
+type RecordOf<Described> = DecodedObject<{
+  [Key in keyof Described]: () => Described[Key] extends Field<infer Value> ? Value : never
+}>
+
+export type DataOf<Table> = Table extends FieldTable<infer Data> ? Data : never
 
 function valueOf(field: NamedField, raw: unknown, keyOf: (key: string) => string): unknown {
   if (raw === undefined || raw === null || raw === field.default || field.oneOf?.includes(raw) === false)

@@ -19,6 +19,21 @@ export type Shape =
 
 export type Struct = Readonly<Record<string, Shape>>
 
+interface SimpleValues {
+  string: string
+  number: number
+  boolean: boolean
+  strings: readonly string[]
+  object: Readonly<Record<string, unknown>>
+}
+
+/** The values that have a shape. */
+export type ValueOf<Some> = Some extends keyof SimpleValues
+  ? SimpleValues[Some]
+  : Some extends { readonly struct: infer Members }
+    ? { readonly [Key in keyof Members]: ValueOf<Members[Key]> }
+    : unknown
+
 /** Whether a value has the shape. A struct may have extra keys, and may lack its opaque objects. */
 export function hasShape(shape: Shape, value: unknown): boolean {
   if (shape === 'strings') return isStringArray(value)

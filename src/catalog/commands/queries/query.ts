@@ -1,8 +1,7 @@
-import { sameData } from '../../../lib/data/plain-data.js'
 import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { queryKey, sessionGuardKey, sessionKey, assertId } from '../../keys.js'
-import { encodeQuery } from '../../queries/query-codec.js'
+import { encodeQuery, queryFields } from '../../queries/query-codec.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { isTemplate, type PreparedQuery, type QueryData, type ServiceQuery } from '../../queries/types.js'
 import type { OriginData } from '../../tables/origins.js'
@@ -189,11 +188,4 @@ function bind(draft: CatalogDraft, { id: queryId, session: id }: QueryData): voi
   draft.put(sessionGuardKey(session.id, queryId), noValue)
 }
 
-export const sameQuery = (a: QueryData, b: QueryData): boolean =>
-  a.id === b.id
-  && a.name === b.name
-  && a.session === b.session
-  && a.token === b.token
-  && a.ttl === b.ttl
-  && sameData(a.template, b.template)
-  && sameData(a.service, b.service)
+export const sameQuery = (a: QueryData, b: QueryData): boolean => queryFields.equal(a, b)
