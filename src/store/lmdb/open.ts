@@ -160,9 +160,13 @@ function openDatabase(directory: string, mapSize: number, readOnly = false): Dat
 /** Validates every record, and returns the engine with the keys and leases that it holds. */
 async function readAll(
   options: LmdbOptions,
-  deps: Pick<LmdbEngineDeps, 'handle' | 'diskError' | 'onClosed' | 'betweenWrites'>,
+  {
+    handle,
+    diskError,
+    onClosed,
+    betweenWrites,
+  }: Pick<LmdbEngineDeps, 'handle' | 'diskError' | 'onClosed' | 'betweenWrites'>,
 ): Promise<OpenedEngine> {
-  const { handle } = deps
   const { database } = handle
   const { directory, report = () => undefined, clock = systemClock } = options
   const currentRevision = revisionOf(database, directory)
@@ -183,12 +187,14 @@ async function readAll(
   )
   dropDamaged(database, options, damaged)
   const engine = new LmdbEngine({
-    ...deps,
+    handle,
+    diskError,
     revision: currentRevision,
+    betweenWrites,
     directory,
     identity: dataFileIdentity(directory),
     onClosed: () => {
-      deps.onClosed()
+      onClosed()
       markClosed(directory)
     },
     report,
