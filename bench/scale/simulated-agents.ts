@@ -66,7 +66,7 @@ async function start(number: number): Promise<void> {
 /** Queries the agent's DNS, which opens or keeps its view stream. One agent in a hundred also lists the members. */
 async function resolves(number: number, { dns, membership }: Daemon): Promise<boolean> {
   if (number % 100 === 0) await membership.cache?.follow()
-  return (await lookup(dns, `${serviceName(number, 0)}.service.consul`, 'A')).records.length > 0
+  return (await lookup(dns, `${serviceName(number, 0)}.service.consul`, 'A')).Records.length > 0
 }
 
 async function stop(number: number, leaves: boolean): Promise<void> {

@@ -1,6 +1,6 @@
 import type { ZoneQuestion } from './cache/answer-sets.js'
 import type { DnsLookupContext } from './lookup-context.js'
-import { datacenterOf, parseName, type ParsedName, type ServiceName } from './names.js'
+import { datacenterOf, parseName, type ParsedName, type ServiceName, keywords } from './names.js'
 import { instancesNamed } from './records/service-records.js'
 import { recordType } from './wire/protocol.js'
 
@@ -37,8 +37,6 @@ function hasServiceBelow(context: DnsLookupContext, parsed: ServiceName): boolea
     protocol !== undefined && instancesNamed(context, { ...parsed, tag }).some(one => one.service.ports !== undefined)
   )
 }
-
-const keywords = new Set(['service', 'node', 'query', 'addr'])
 
 /** Whether the labels are the end of a valid name, such as `dc1`, `node.dc1.dc` or `service.metrics.port`. */
 function isBranch(context: DnsLookupContext, labels: readonly string[]): boolean {

@@ -1,18 +1,6 @@
 import packet, { type Answer, type RecordType } from 'dns-packet'
+import type { DnsLookupJson } from '../model/api/dns.js'
 import type { DnsServer } from './server.js'
-
-/** A DNS answer in human-readable form. */
-interface LookupResult {
-  /** `NOERROR`, `NXDOMAIN` and so on. */
-  readonly code: string
-  /** The answer section in zone file notation; `ttl` is in seconds. */
-  readonly records: readonly {
-    readonly name: string
-    readonly type: string
-    readonly ttl: number
-    readonly data: string
-  }[]
-}
 
 const loopback = '127.0.0.1'
 
@@ -20,17 +8,16 @@ const loopback = '127.0.0.1'
  * Queries the in-process DNS server as a local TCP client would. The answer is not truncated, and recursion is not
  * requested.
  */
-export async function lookup(server: Pick<DnsServer, 'answer'>, name: string, type: string): Promise<LookupResult> {
+export async function lookup(server: Pick<DnsServer, 'answer'>, name: string, type: string): Promise<DnsLookupJson> {
   const question = packet.encode({ type: 'query', id: 1, questions: [{ name, type: type as RecordType, class: 'IN' }] })
   const answer = await server.answer(question, 'tcp', loopback)
-  if (answer === undefined) return { code: 'SERVFAIL', records: [] }
+  if (answer === undefined) return { Code: 'SERVFAIL', Records: [] }
   const { rcode, answers = [] } = packet.decode(answer) as packet.DecodedPacket & { readonly rcode: string }
-  return { code: rcode, records: answers.map(formatRecord) }
+  return { Code: rcode, Records: answers.map(formatRecord) }
 }
 
-function formatRecord(answer: Answer): LookupResult['records'][number] {
-  const { name, type } = answer
-  return { name, type, ttl: 'ttl' in answer ? (answer.ttl ?? 0) : 0, data: dataOf(answer) }
+function formatRecord(answer: Answer): DnsLookupJson['Records'][number] {
+  return { Name: answer.name, Type: answer.type, TTL: 'ttl' in answer ? (answer.ttl ?? 0) : 0, Data: dataOf(answer) }
 }
 
 function dataOf(answer: Answer): string {

@@ -27,6 +27,9 @@ export type ParsedName =
   | { readonly kind: 'reverse'; readonly address: Uint8Array | undefined }
   | { readonly kind: 'outside' }
 
+/** The labels that state the kind of a name. */
+export const keywords: ReadonlySet<string> = new Set(['service', 'node', 'query', 'addr'])
+
 export type ServiceName = ParsedName & { readonly kind: 'service' }
 
 /**

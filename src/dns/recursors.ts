@@ -190,19 +190,7 @@ function upstreamQuery(query: DnsQuery, size: number): Buffer {
   if (edns === undefined) return Buffer.concat([header, query.question])
   header.writeUInt16BE(1, 10)
   const subnetSize = edns.subnet === undefined ? 0 : 4 + edns.subnet.length
-  const opt = Buffer.from([
-    0,
-    0,
-    41,
-    size >> 8,
-    size & 0xff,
-    0,
-    0,
-    edns.dnssecOk ? 0x80 : 0,
-    0,
-    subnetSize >> 8,
-    subnetSize & 0xff,
-  ])
+  const opt = optRecord(size, edns.dnssecOk, subnetSize)
   const option =
     edns.subnet === undefined
       ? []
@@ -210,13 +198,14 @@ function upstreamQuery(query: DnsQuery, size: number): Buffer {
   return Buffer.concat([header, query.question, opt, ...option])
 }
 
+/** An OPT record up to its options, which take `length` bytes. */
+const optRecord = (udpSize: number, dnssecOk: boolean, length: number): Buffer =>
+  Buffer.from([0, 0, 41, udpSize >> 8, udpSize & 0xff, 0, 0, dnssecOk ? 0x80 : 0, 0, length >> 8, length & 0xff])
+
 /** Strips an oversized answer to its header and question, and sets TC. */
 function withoutRecords(answer: Buffer, query: DnsQuery): Buffer {
   const { edns } = query
-  const opt =
-    edns === undefined
-      ? []
-      : [Buffer.from([0, 0, 41, edns.udpSize >> 8, edns.udpSize & 0xff, 0, 0, edns.dnssecOk ? 0x80 : 0, 0, 0, 0])]
+  const opt = edns === undefined ? [] : [optRecord(edns.udpSize, edns.dnssecOk, 0)]
   const reply = Buffer.concat([answer.subarray(0, headerSize + query.question.length), ...opt])
   reply.writeUInt16BE(reply.readUInt16BE(2) | headerFlag.truncated, 2)
   reply.fill(0, 6, headerSize)

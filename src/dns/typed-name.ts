@@ -1,8 +1,6 @@
 // Completes and parses DNS names that users type, which may be abbreviated.
-import { parseName, type ParsedName, type Zones } from './names.js'
+import { parseName, type ParsedName, type Zones, keywords } from './names.js'
 import { recordType } from './wire/protocol.js'
-
-const keywords = new Set(['service', 'node', 'query', 'addr'])
 
 /**
  * Returns the full name, without a trailing dot. `db` and `primary.db` get `.service.DOMAIN`, and `db.service.dc2` gets

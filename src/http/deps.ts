@@ -1,3 +1,4 @@
+import type { DnsLookupJson } from '../model/api/dns.js'
 import type { InitPlan } from '../model/cluster-init.js'
 import type { JoinTokenIssuer } from '../model/acl/enrollment.js'
 import type { Destination, InstanceReads } from '../model/catalog/destinations.js'
@@ -52,20 +53,8 @@ export interface AclEndpointDeps {
   readonly downPolicy: string
 }
 
-interface DnsLookupResult {
-  /** `NOERROR`, `NXDOMAIN` and so on. */
-  readonly code: string
-  /** The answer section in zone file notation; `ttl` is in seconds. */
-  readonly records: readonly {
-    readonly name: string
-    readonly type: string
-    readonly ttl: number
-    readonly data: string
-  }[]
-}
-
 /** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
-type DnsLookup = (name: string, type: string) => Promise<DnsLookupResult>
+type DnsLookup = (name: string, type: string) => Promise<DnsLookupJson>
 
 /** What DNS answers for a name, and from which entries; `NameTrace` in dns/trace.ts describes the fields. */
 export interface DnsTrace extends Readonly<

@@ -1,7 +1,6 @@
 import type { Fields } from '../../lib/data/plain-data.js'
 import type { CountsJson, ServiceSummaryJson, NodeDetailsJson, NodeHeadJson } from '../../model/api/catalog.js'
 import type { SessionDetailsJson } from '../../model/api/data.js'
-import type { DnsLookupJson } from '../../model/api/dns.js'
 import type { AclFilter } from '../../policy/index.js'
 import { addTo } from '../../lib/data/grouped.js'
 import { isDeclaredNode, type Check, type Instance, type Node, type Service } from '../../catalog/index.js'
@@ -152,11 +151,7 @@ async function dnsLookup({ lookupDns, settings }: RouteDeps, { query }: ApiReque
   if (![domain, altDomain].some(zone => zone !== '' && name.endsWith(`.${zone}`)))
     throw badParameter(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
   if (lookupDns === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
-  const { code, records } = await lookupDns(name, type)
-  return json({
-    Code: code,
-    Records: records.map(record => ({ Name: record.name, Type: record.type, TTL: record.ttl, Data: record.data })),
-  } satisfies DnsLookupJson)
+  return json(await lookupDns(name, type))
 }
 
 function nodes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {

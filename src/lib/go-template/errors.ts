@@ -31,7 +31,7 @@ export class TemplateError extends MusterError {
   iterations: readonly Iteration[] = []
 
   constructor(message: string, hint?: string) {
-    super('TEMPLATE', message, hint === undefined ? {} : { hint })
+    super('TEMPLATE', message, { hint })
   }
 
   /** Sets the position, unless an inner call already has. */

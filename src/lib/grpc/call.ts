@@ -1,4 +1,5 @@
 import http2 from 'node:http2'
+import { unlessThrows } from '../errors.js'
 import type { GrpcConnection, PendingCall } from './connection.js'
 import { GrpcError, grpcCode } from './grpc-error.js'
 import { GrpcMessageReader, prefixed } from './message-reader.js'
@@ -136,10 +137,4 @@ export class GrpcCall implements PendingCall {
   }
 }
 
-function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
-}
+const percentDecoded = (text: string): string => unlessThrows(() => decodeURIComponent(text)) ?? text

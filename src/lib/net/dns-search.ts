@@ -2,6 +2,7 @@
 import type { LookupAddress } from 'node:dns'
 import { networkInterfaces } from 'node:os'
 import { LightSignal, type AbortSignalLike } from '../async/light-signal.js'
+import { unlessThrows } from '../errors.js'
 import type { HostPort } from './host-port.js'
 import type { NameServers, QueryLimits, QueryOutcome } from './name-servers.js'
 import { candidateNames } from './resolver-files.js'
@@ -90,11 +91,8 @@ async function queryFamilies(
 }
 
 function hasOnlyIpv6(): boolean {
-  try {
-    const addresses = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(one => !one.internal))
-    return addresses.length > 0 && addresses.every(one => one.family === 'IPv6')
-  } catch {
-    // A sandbox may deny listing the interfaces.
-    return false
-  }
+  // A sandbox may deny listing the interfaces.
+  const interfaces = unlessThrows(networkInterfaces) ?? {}
+  const addresses = Object.values(interfaces).flatMap((all = []) => all.filter(one => !one.internal))
+  return addresses.length > 0 && addresses.every(one => one.family === 'IPv6')
 }

@@ -35,10 +35,7 @@ export const bracketed = (host: string): string => (host.includes(':') ? `[${hos
 export const hostPort = (host: string, port: number): string => `${bracketed(host)}:${port}`
 
 /** `host`, `host:port`, `[v6]:port` or a bare IPv6 address; undefined for anything else. */
-export function parseHostPort(
-  text: string,
-  defaultPort: number,
-): { readonly host: string; readonly port: number } | undefined {
+export function parseHostPort(text: string, defaultPort: number): HostPort | undefined {
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text)
   const plain = bracketed ?? /^([^\s:/[\]]+)(?::(\d{1,5}))?$/.exec(text)
   if (plain === null)

@@ -4,6 +4,7 @@ import packet, { type Answer, type DecodedPacket } from 'dns-packet'
 import { timerDelay } from '../async/clock.js'
 import { LightSignal, type AbortSignalLike } from '../async/light-signal.js'
 import { withDeadline } from '../async/with-deadline.js'
+import { unlessThrows } from '../errors.js'
 import { exchange } from './dns-exchange.js'
 import { hostPort, type HostPort } from './host-port.js'
 import type { ResolvConf } from './resolver-files.js'
@@ -194,12 +195,8 @@ const headerBytes = 12
 /** Decodes only the question, because a truncated message may end within a record. An error need not repeat it. */
 function repeatsQuestion(bytes: Buffer, { name, type }: Question): boolean {
   if (bytes.readUInt16BE(4) === 0) return ![rcode.noError, rcode.nameError].includes((bytes[3] ?? 0) & 15)
-  try {
-    const [repeated] = packet.decode(Buffer.from(bytes).fill(0, 6, headerBytes)).questions ?? []
-    return repeated?.type === type && repeated.name.toLowerCase() === name.toLowerCase()
-  } catch {
-    return false
-  }
+  const [repeated] = unlessThrows(() => packet.decode(Buffer.from(bytes).fill(0, 6, headerBytes)))?.questions ?? []
+  return repeated?.type === type && repeated.name.toLowerCase() === name.toLowerCase()
 }
 
 const rcodeOf = ({ flags = 0 }: DecodedPacket): number => flags & 15

@@ -2,6 +2,7 @@
 import { networkInterfaces } from 'node:os'
 import { win32 } from 'node:path'
 import { promisify } from 'node:util'
+import { unlessThrows } from '../errors.js'
 
 /** Loaded on first use, because most commands start no program. */
 const childProcess = () => process.getBuiltinModule('node:child_process')
@@ -18,11 +19,7 @@ export const runSystemProgramSync = ([program = '', ...args]: readonly string[])
 
 /** Returns '' if the program fails. */
 export function outputOf(...command: readonly string[]): string {
-  try {
-    return runSystemProgramSync(command)
-  } catch {
-    return ''
-  }
+  return unlessThrows(() => runSystemProgramSync(command)) ?? ''
 }
 
 /** Caches a result until the machine's addresses change, so that a reload does not wait for a program. */

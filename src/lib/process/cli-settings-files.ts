@@ -1,5 +1,6 @@
 import os from 'node:os'
 import path from 'node:path'
+import { unlessThrows } from '../errors.js'
 import { platform } from '../platform/index.js'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -36,10 +37,6 @@ export function userSettingsDirectory(env: Environment): string {
 }
 
 function homeOfAccount(): string {
-  try {
-    return os.homedir()
-  } catch {
-    // The user ID has no account.
-    return '/'
-  }
+  // It throws if the user ID has no account.
+  return unlessThrows(() => os.homedir()) ?? '/'
 }

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
+import { unlessThrows } from '../errors.js'
 import { spawn, type ChildProcess } from './spawn.js'
 import { platform } from '../platform/index.js'
 import { writeStandard } from './standard-streams.js'
@@ -41,11 +42,7 @@ async function createPipe(): Promise<number | undefined> {
 
 /** Opens another end of a pipe. Undefined if this process has run out of descriptors. */
 function openEnd(pipe: number | undefined, flags: number): number | undefined {
-  try {
-    return pipe === undefined ? undefined : fs.openSync(`/proc/self/fd/${pipe}`, flags)
-  } catch {
-    return undefined
-  }
+  return pipe === undefined ? undefined : unlessThrows(() => fs.openSync(`/proc/self/fd/${pipe}`, flags))
 }
 
 function close(...descriptors: readonly (number | undefined)[]): void {

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream'
 import type { AbortSignalLike } from '../async/light-signal.js'
 import { errorCode } from '../errors.js'
 import type { SecretMask } from '../text/secret-values.js'
+import type { ChildExit } from './child.js'
 import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutput } from './pipes.js'
 import { scriptDefect } from './script-defect.js'
 import { killTree, spawn, type ChildProcess } from './spawn.js'
@@ -12,11 +13,7 @@ import { writeStandard } from './standard-streams.js'
 /** How a child process exited, and the tail of its combined stdout and stderr. */
 export interface ProcessResult {
   readonly output: TailBuffer
-  readonly outcome:
-    | { readonly type: 'exit'; readonly code: number }
-    | { readonly type: 'signal'; readonly signal: string }
-    | { readonly type: 'no-start'; readonly error: Error }
-    | { readonly type: 'timeout' | 'aborted' }
+  readonly outcome: ChildExit | { readonly type: 'timeout' | 'aborted' }
 }
 
 export interface ProcessLimits {

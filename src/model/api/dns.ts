@@ -65,7 +65,9 @@ export interface AgentDnsJson {
 
 /** `/v1/internal/ui/dns` */
 export interface DnsLookupJson {
+  /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly Code: string
+  /** The answer section in zone file notation; `TTL` is in seconds. */
   readonly Records: readonly {
     readonly Name: string
     readonly Type: string

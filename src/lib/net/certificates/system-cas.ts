@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import path from 'node:path'
 import tls from 'node:tls'
+import { unlessThrows } from '../../errors.js'
 import { systemAnchors } from '../../text/pem-certificates.js'
 import { isNonEmpty } from '../../data/non-empty.js'
 import { tryListFolder } from '../../fs/folder.js'
@@ -54,10 +55,4 @@ function readDirectories(): readonly string[] {
 }
 
 /** Reading a pipe or a device could block forever. */
-function isRegularFile(file: string): boolean {
-  try {
-    return statSync(file).isFile()
-  } catch {
-    return false
-  }
-}
+const isRegularFile = (file: string): boolean => unlessThrows(() => statSync(file).isFile()) ?? false
