@@ -94,14 +94,9 @@ class EtcdSupervisor {
     this.#socket = socket
     this.endpoint = `unix://${socket}`
     const peerUrl = (): string => this.peerUrl
-    const relocation = new PeerRelocation(
-      {
-        name,
-        listenAddress: hostPort(options.bindAddress, options.port),
-        advertiseAddress: hostPort(options.advertiseAddress, options.port),
-      },
-      log,
-    )
+    const listenAddress = hostPort(options.bindAddress, options.port)
+    const advertiseAddress = hostPort(options.advertiseAddress, options.port)
+    const relocation = new PeerRelocation({ name, listenAddress, advertiseAddress }, log)
     const members = new KnownMembers({ directory, self: { name, peerUrl }, relocation, log })
     const credentials = new PeerCredentials({ options, localUrls: () => members.localUrls })
     const lockedDirectory = new LockedDirectory(

@@ -1,7 +1,7 @@
 import { linkSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tryStat } from '../../../../lib/fs/file-signature.js'
-import { EtcdLogParser } from '../logs/log-parser.js'
+import type { EtcdLogParser } from '../logs/log-parser.js'
 import { MusterError, errorCode, unlessThrows } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../index.js'
