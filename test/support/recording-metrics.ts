@@ -40,6 +40,7 @@ export class RecordingMetrics implements Metrics {
       observe: (value: number) => {
         this.values.set(name, value)
       },
+      countUntimed: () => undefined,
     }
   }
 

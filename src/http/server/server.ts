@@ -291,6 +291,7 @@ export class HttpServer {
       connections: this.#connections,
       commonHeaders: () => this.#prepared.common.length,
       unread: this.#deps.unread,
+      requestDuration: this.#requestDuration(),
     })
   }
 
@@ -345,7 +346,6 @@ export class HttpServer {
     return this.#deps.metrics.distribution(
       'http.request_seconds',
       'Response time in seconds, excluding blocking queries and forwarded requests',
-      () => this.#fastPath.cachedCount,
     )
   }
 
