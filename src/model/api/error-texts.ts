@@ -1,5 +1,5 @@
-// A response of the HTTP API has no error code, because its body is Consul's to the byte. All decisions that depend
-// on the text of a response, whether from muster or from Consul, are made here.
+// A response of the HTTP API has no error code, because its body is Consul's to the byte. Decisions that depend
+// on the text of an error, whether from muster or from Consul, belong here.
 
 /** Whether the error text of a response means that the token does not exist. */
 export const meansUnknownToken = (text: string): boolean => text.includes('ACL not found')
