@@ -177,11 +177,18 @@ export function object<Fields extends FieldDecoders>(fields: Fields): Decoder<De
     return decoded as DecodedObject<Fields>
   }
   if (members.every(({ name, key, decoder }) => name === key && decoder.encode === undefined)) return decodeObject
-  const encodeEntry = ([name, member]: readonly [string, unknown]): readonly [string, unknown] => {
-    const { key = name, decoder = anything } = members.find(one => one.name === name) ?? {}
-    return [key, member === undefined ? member : encode(decoder, member)]
+  const encodeObject = (value: Readonly<Record<string, unknown>>): unknown => {
+    // A field may be a getter of a class, which is not among the value's keys.
+    const names = new Set([...Object.keys(value), ...Object.keys(fields)])
+    const entries = [...names]
+      .filter(name => value[name] !== undefined)
+      .map(name => {
+        const { key = name, decoder = anything } = members.find(one => one.name === name) ?? {}
+        return [key, encode(decoder, value[name])] as const
+      })
+    return Object.fromEntries(entries)
   }
-  return withEncoder(decodeObject, value => Object.fromEntries(Object.entries(value).map(encodeEntry)))
+  return withEncoder(decodeObject, encodeObject)
 }
 
 /** Like {@link object}, but reads any other value as an object without fields. */

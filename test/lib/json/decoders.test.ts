@@ -36,3 +36,13 @@ void t.test('a mismatch has its path, what was expected and the value, which its
     message: 'servers is missing',
   })
 })
+
+void t.test('the getters of a class are encoded like plain fields', async t => {
+  class Credentials {
+    readonly #key = 'a'
+    get current(): string {
+      return this.#key
+    }
+  }
+  t.strictSame(json.encode(json.object({ current: json.renamed('now', json.string) }), new Credentials()), { now: 'a' })
+})
