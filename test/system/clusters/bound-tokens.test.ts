@@ -179,7 +179,8 @@ t.test('tokens that 0.3.0 has stored are reported as unbound, and are bound in p
   const problems = async () => JSON.stringify(await read(server, 'agent/problems'))
   await until('the tokens are reported', async () => /acl-unbound-tokens.*2 nodes \(c1, c2\)/.test(await problems()))
   const files = own.tokens.config_file_service_registration
-  t.equal(await put(server, files, 'catalog/register', redirect('c2')), 200, "they retain Consul's rules")
+  const redirected = await send(`${server.url}/v1/catalog/register`, 'PUT', files, redirect('c2'))
+  t.equal(redirected.status, 200, "they retain Consul's rules", { body: redirected.text, log: server.output })
   const { code, out, err } = await bind('c1')
   t.strictSame([code, tokensIn(out), err], [0, own.tokens, ''])
   await bind('c2')
