@@ -3,6 +3,8 @@
  * per turn of the event loop, and the jobs that wait for it take turns.
  */
 
+import { addTo } from '../data/grouped.js'
+
 /** Synchronous work that yields wherever it may be interrupted. */
 export type Work<Result> = Generator<void, Result, void>
 
@@ -45,9 +47,7 @@ async function resumeWaiting(): Promise<void> {
 export function nextSlice(group: string | symbol = Symbol()): Promise<void> {
   startSlice()
   return new Promise(resolve => {
-    const jobs = waiting.get(group) ?? []
-    jobs.push(resolve)
-    waiting.set(group, jobs)
+    addTo(waiting, group, resolve)
   })
 }
 
