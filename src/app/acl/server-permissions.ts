@@ -22,6 +22,9 @@ const primaryTokenResolver = (
   { datacenter, primaryDatacenter: source, acl: { defaultPolicy } }: Settings,
   wan: Pick<Wan, 'route'>,
 ): ConstructorParameters<typeof RemoteTokenResolver>[0]['pool'] => ({
+  get isEmpty() {
+    return wan.route(source) === undefined
+  },
   call: (_method, _body, { token = '' } = {}) =>
     withTimeout(undefined, responseTimeoutMs, async signal => {
       const target = `/v1/internal/acl/rights?for=${datacenter}`

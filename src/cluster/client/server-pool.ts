@@ -72,6 +72,10 @@ export class ServerPool {
     return this.#options.rpc.timings
   }
 
+  get isEmpty(): boolean {
+    return this.#ranked.length === 0
+  }
+
   /** See {@link ServerSelector.isDown}. */
   get isDown(): boolean {
     return this.selector.isDown

@@ -57,7 +57,7 @@ export function registerTokenHandler(server: RpcServer, describe: (secret: strin
 }
 
 export interface RemoteTokenResolverDeps {
-  readonly pool: Pick<ServerPool, 'call'> & Partial<Pick<ServerPool, 'isDown' | 'clusterChange'>>
+  readonly pool: Pick<ServerPool, 'call'> & Partial<Pick<ServerPool, 'isDown' | 'isEmpty' | 'clusterChange'>>
   /** Cache TTL in ms; 0 disables caching. */
   readonly ttl: number
   /** Applies while no server responds. */
@@ -249,9 +249,11 @@ export class RemoteTokenResolver {
   async #fetch(secret: string): Promise<void> {
     const { pool, ttl, clock } = this.#deps
     if (this.#isHeld(secret)) {
-      this.#onLookupFailed(secret)
+      this.#onLookupFailed(secret, retryMs)
       return
     }
+    // Before the agent has joined, a lookup sends nothing. A delay would deny the token for a while after the join.
+    const retryDelayMs = pool.isEmpty === true ? 0 : retryMs
     const fresh = (resolution: CachedToken['resolution'], ms: number, fraction: number): CachedToken => {
       const now = clock.monotonic()
       return { resolution, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
@@ -267,7 +269,7 @@ export class RemoteTokenResolver {
       )
     } catch (error) {
       if (isAclError(error) && !this.#isHeld(secret)) this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
-      else this.#onLookupFailed(secret)
+      else this.#onLookupFailed(secret, retryDelayMs)
     }
   }
 
@@ -280,11 +282,11 @@ export class RemoteTokenResolver {
     return isChanging && this.extendsCache && typeof this.lastResolution(secret) === 'object'
   }
 
-  #onLookupFailed(secret: string): void {
+  #onLookupFailed(secret: string, retryDelayMs: number): void {
     const { resolution, expiresAt = 0 } = this.#cache.get(secret) ?? {}
     const now = this.#deps.clock.monotonic()
     const isDown = now >= expiresAt
-    const refreshAt = Math.min(now + retryMs, isDown ? Infinity : expiresAt)
+    const refreshAt = Math.min(now + retryDelayMs, isDown ? Infinity : expiresAt)
     this.#store(secret, { resolution, expiresAt, refreshAt, isDown })
   }
 

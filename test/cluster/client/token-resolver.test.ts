@@ -20,13 +20,16 @@ const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 
 function setUp(overrides: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []
-  const server: { response: object; delay: number; isDown: boolean } = { response: reads, delay: 0, isDown: false }
+  const server = { response: reads as object, delay: 0, isDown: false, isKnown: true }
   const clusterChange = new ClusterChange(clock)
   const resolver = new RemoteTokenResolver({
     pool: {
       clusterChange,
       get isDown() {
         return server.isDown
+      },
+      get isEmpty() {
+        return !server.isKnown
       },
       call: async (_method, _body, { token = '' } = {}) => {
         calls.push(token)
@@ -95,6 +98,14 @@ void t.test('the ACL down policy decides the permissions of a token while no ser
   const { server, sees } = setUp({ defaultPolicy: 'allow' })
   server.response = gone
   t.equal(await sees(), true, 'without a cached token, the default policy applies')
+})
+
+void t.test('an ACL token that was used before the agent had joined works as soon as a server is known', async t => {
+  const { server, sees } = setUp()
+  Object.assign(server, { response: gone, isDown: true, isKnown: false })
+  t.equal(await sees(), false)
+  Object.assign(server, { response: reads, isDown: false, isKnown: true })
+  t.equal(await sees(), true)
 })
 
 void t.test('ACL down policy async-cache returns a cached token at once, and refreshes it afterward', async t => {

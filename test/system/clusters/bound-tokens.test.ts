@@ -159,10 +159,15 @@ for (const isReplicated of [true, false])
       [second, first, 'dc1'],
     ] as const) {
       const token = own.tokens.config_file_service_registration
-      t.equal(await put(own.agent, token, `catalog/register?dc=${dc}`, redirect('c1')), 403)
-      t.equal(await put(other.agent, token, 'agent/service/deregister/db'), 403)
-      t.equal(await put(own.agent, token, 'catalog/register', redirect('c1')), 200)
-      t.equal(await put(own.agent, token, 'agent/service/deregister/db'), 200)
+      for (const [{ agent }, target, status] of [
+        [own, `catalog/register?dc=${dc}`, 403],
+        [other, 'agent/service/deregister/db', 403],
+        [own, 'catalog/register', 200],
+        [own, 'agent/service/deregister/db', 200],
+      ] as const) {
+        const response = await send(`${agent.url}/v1/${target}`, 'PUT', token, redirect('c1'))
+        t.equal(response.status, status, `${target}, against ${dc}`, { body: response.text })
+      }
     }
   })
 
