@@ -13,6 +13,7 @@ import { listening } from '../support/listening.js'
 import { until } from '../support/until.js'
 import { destinationEntries } from './destination-entries.js'
 import { clientOf, closedPort, crashing, echo, serve } from './instances.js'
+import { blockFor } from '../support/block-for.js'
 
 const stream = (...chunks: string[]) => Readable.from(chunks.map(chunk => Buffer.from(chunk)))
 
@@ -282,7 +283,7 @@ t.test('an instance is not blamed for the time in which this process was blocked
   const client = await clientOf(t, (await echo(t)).port, closedPort)
   await client.fetch('http://web/', { headers: { connection: 'close' } })
   // The kernel completes the connection meanwhile, but Node.js then runs the timers first.
-  setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100))
+  setImmediate(() => blockFor(2100))
   t.equal(await (await client.fetch('http://web/')).text(), 'GET / ')
 })
 

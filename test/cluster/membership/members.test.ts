@@ -5,6 +5,7 @@ import { hours, milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { agentInfo, heartbeatOf, pass, serverInfo, memberStatuses, startServer, uuid } from './samples.js'
+import { blockFor } from '../../support/block-for.js'
 
 type Started = Awaited<ReturnType<typeof startServer>>
 const method = {
@@ -294,7 +295,10 @@ void t.test(
     await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
     await announceRestart({ calls, catalog }, '1899')
     const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
-    const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
+    const signal = new AbortController().signal
+    // The pass reads this for each member, so it lasts for many slices on any machine.
+    Object.defineProperty(signal, 'aborted', { get: () => (blockFor(0.2), false) })
+    const compared = reconcile(parts, signal).then(() => 'compared')
     t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
     await compared
     t.equal(catalog.members.get(uuid('1899'))?.info.address, '127.0.0.10')

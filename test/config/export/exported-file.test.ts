@@ -14,6 +14,7 @@ import { readContent } from '../../../src/config/read/content.js'
 import { noSecrets, SecretValues } from '../../../src/lib/text/secret-values.js'
 import { definitionFields } from '../../../src/model/catalog/service-fields.js'
 import fc from '../../support/fast-check.js'
+import { blockFor } from '../../support/block-for.js'
 
 const limits = { checkOutputMaxSize: 4096 }
 const fromApi = (body: object, token = '') => serviceFromApi({ Name: 'web', ...body }, limits, token)
@@ -151,6 +152,7 @@ void t.test('an export of many services yields to the event loop between service
   const events: string[] = []
   secrets.mask = text => {
     if (text === 'web-0') setImmediate(() => events.push('other work'))
+    if (text === 'web-1') blockFor(50)
     if (text === 'web-1999') events.push('last service')
     return text
   }

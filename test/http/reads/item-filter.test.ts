@@ -3,16 +3,17 @@ import { ItemFilter } from '../../../src/http/reads/item-filter.js'
 import { QueueMemory } from '../../../src/http/response/work-queue.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
+import { blockFor } from '../../support/block-for.js'
 
 /** Starts a filter whose items each count as `micros` of CPU time. `seen` is the number of items evaluated so far. */
 function start(
   expression: string,
   items: readonly object[],
-  { micros = 0, isClientWaiting = (): boolean => true } = {},
+  { micros = 0, blockMs = 0, isClientWaiting = (): boolean => true } = {},
 ) {
   const progress = { seen: 0 }
   const work = { cpuTime: () => progress.seen * micros, memory: new QueueMemory(systemClock) }
-  const view = (one: object) => (progress.seen++, one)
+  const view = (one: object) => (blockFor(blockMs), progress.seen++, one)
   return Object.assign(progress, {
     found: new ItemFilter(expression, 'check', work).apply(items, view, isClientWaiting),
   })
@@ -30,7 +31,9 @@ const costlyItems = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)
 
 t.test('long ?filters run in slices, and a short one does not wait for them', async t => {
   let isWaiting = true
-  const long = Array.from({ length: 20 }, () => start(hostile, costlyItems, { isClientWaiting: () => isWaiting }))
+  const long = Array.from({ length: 20 }, () =>
+    start(hostile, costlyItems, { blockMs: 1, isClientWaiting: () => isWaiting }),
+  )
   while (long.some(({ seen }) => seen === 0)) await nextTurn()
   const before = long.map(({ seen }) => seen)
   t.strictSame(await start('Output == x', [item('x')]).found, [item('x')])

@@ -8,10 +8,7 @@ import {
   sliceSize,
   yieldIfDue,
 } from '../../../src/lib/async/in-slices.js'
-
-function blockFor(ms: number) {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
-}
+import { blockFor } from '../../support/block-for.js'
 
 void t.test('work that never yields returns its result at once', async t => {
   t.strictSame(runInSlices(mapping([1, 2], item => 2 * item)), [2, 4])

@@ -4,6 +4,7 @@ import t from 'tap'
 import { LightSignal, untilAborted } from '../../../src/lib/async/light-signal.js'
 import { withDeadline } from '../../../src/lib/async/with-deadline.js'
 import { withTimeout } from '../../../src/lib/async/with-timeout.js'
+import { blockFor } from '../../support/block-for.js'
 
 const failOnAbort = async (signal: AbortSignal): Promise<never> => {
   await untilAborted(signal)
@@ -45,7 +46,7 @@ void t.test('a timeout beyond the 24.8 days that a Node.js timer supports does n
 })
 
 void t.test('withDeadline does not count the time for which this process was stalled', async t => {
-  const stall = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60)
+  const stall = (): void => blockFor(60)
   const outcome = await withDeadline<string>(new LightSignal(), 50, done => {
     // Like a request, this needs several turns of the event loop.
     const work = (turns: number): void => {

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { mapArrayItems } from '../../../src/lib/json/array-items.js'
 import fc from '../../support/fast-check.js'
+import { blockFor } from '../../support/block-for.js'
 
 const parse = (json: string) => mapArrayItems(Buffer.from(json), item => JSON.parse(item.toString()) as unknown)
 
@@ -28,6 +29,6 @@ void t.test('a response that is cut off, or is no array, does not count as a sho
 void t.test('other work runs while a large array is parsed', async t => {
   let hasRun = false
   setImmediate(() => (hasRun = true))
-  await parse(JSON.stringify(Array(1000).fill({ a: 'x'.repeat(1000) })))
+  await mapArrayItems(Buffer.from(JSON.stringify(Array(50).fill({}))), () => blockFor(1))
   t.ok(hasRun)
 })

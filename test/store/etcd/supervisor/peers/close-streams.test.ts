@@ -8,6 +8,7 @@ import { openEtcdStore } from '../../../../../src/store/index.js'
 import { killAll, processesOf } from '../../../../support/processes.js'
 import { until } from '../../../../support/until.js'
 import { identityBy, addLearner, openChild, type Child } from '../support/child.js'
+import { blockFor } from '../../../../support/block-for.js'
 
 /** Starts three voters. */
 async function cluster(t: Test, key: string | undefined) {
@@ -31,7 +32,7 @@ function stallAtStreamRequest(t: Test, ms: number): void {
   const stall = (message: unknown): void => {
     if (!(message as { request: ClientRequest }).request.path.startsWith('/raft/stream/')) return
     unsubscribe(channel, stall)
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+    blockFor(ms)
   }
   subscribe(channel, stall)
   t.teardown(() => void unsubscribe(channel, stall))
