@@ -152,6 +152,10 @@ for (const isReplicated of [true, false])
     const conf = { 'agent.json': { ...settings, retry_join_wan: [primary.address], acl: { ...acl, ...replication } } }
     const secondary = await (await addServer(cluster, 's2', { conf })).start()
     await until('dc2 resolves tokens', async () => (await asRoot(secondary, 'acl', 'token', 'list')).code === 0)
+    // Until its first round of replication ends, dc2 resolves tokens in dc1. After it, a new token waits for the next.
+    const replicatedIndex = async () =>
+      (await read<{ ReplicatedTokenIndex: number }>(secondary, 'acl/replication')).ReplicatedTokenIndex
+    if (isReplicated) await until('dc2 has replicated the tokens', async () => (await replicatedIndex()) > 0)
     const first = await startClient(cluster, primary, 'c1')
     const second = await startClient(cluster, secondary, 'c1', settings)
     for (const [own, other, dc] of [
@@ -159,6 +163,8 @@ for (const isReplicated of [true, false])
       [second, first, 'dc1'],
     ] as const) {
       const token = own.tokens.config_file_service_registration
+      const services = `${own.agent.url}/v1/agent/services?token=${token}`
+      await until('the agent knows its token', async () => (await fetch(services)).ok)
       for (const [{ agent }, target, status] of [
         [own, `catalog/register?dc=${dc}`, 403],
         [other, 'agent/service/deregister/db', 403],
