@@ -14,7 +14,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { allFlag, checkAllFlag } from './all-flag.js'
 import { keyArgument, kvQuery } from '../../api-client/kv.js'
 import { planSync, readKeyFiles, type KeyChange } from './sync-plan.js'
-import { writeChanges, type SyncProgress } from './sync-write.js'
+import { writeChanges, type SyncProgress } from './write-batches.js'
 
 export const command: CliCommand = {
   usage: 'kv sync [options] DIR PREFIX',
