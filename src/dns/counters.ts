@@ -28,6 +28,7 @@ export class DnsCounters {
   readonly #counters: Readonly<Record<Name, Counter>>
   readonly #duration: Distribution | undefined
   #queriesBefore = 0
+  #cacheHitsBefore = 0
   #timer: { cancel(): void } | undefined
 
   constructor(metrics: DnsMetrics, clock: Clock) {
@@ -35,6 +36,7 @@ export class DnsCounters {
     this.#duration = metrics.distribution?.(
       'dns.answer_seconds',
       'Seconds that this process took to answer a DNS query',
+      () => this.#cacheHitsBefore + this.cacheHits,
     )
     this.#counters = {
       queries: metrics.counter('dns.queries', 'DNS queries received over UDP and TCP'),
@@ -59,11 +61,6 @@ export class DnsCounters {
     })
   }
 
-  countCacheHit(): void {
-    this.cacheHits++
-    this.#duration?.countUntimed()
-  }
-
   /** Times an answer that was not cached. */
   timed(answer: () => Buffer | Promise<Buffer>): Buffer | Promise<Buffer> {
     const duration = this.#duration
@@ -79,6 +76,7 @@ export class DnsCounters {
 
   flush(): void {
     this.#queriesBefore += this.queries
+    this.#cacheHitsBefore += this.cacheHits
     for (const name of names) {
       if (this[name] > 0) this.#counters[name].add(this[name])
       this[name] = 0

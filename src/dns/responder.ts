@@ -117,7 +117,7 @@ export class Responder {
         const ready = copy ? Buffer.from(cached.nextPacket()) : cached.nextPacket()
         ready[0] = packet[0] ?? 0
         ready[1] = packet[1] ?? 0
-        counts.countCacheHit()
+        counts.cacheHits++
         if (cached.critical !== undefined) this.#countCritical(cached.critical)
         if (isTruncated(ready)) counts.truncated++
         return ready

@@ -40,7 +40,6 @@ export class RecordingMetrics implements Metrics {
       observe: (value: number) => {
         this.values.set(name, value)
       },
-      countUntimed: () => undefined,
     }
   }
 

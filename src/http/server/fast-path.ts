@@ -12,7 +12,6 @@ import { tenancyHeaders } from '../middleware/tenancy.js'
 import type { ClientConnections } from './client-connections.js'
 import { PipelineQueue } from './pipeline-queue.js'
 import type { UnreadResponses } from '../response/unread-responses.js'
-import type { Distribution } from '../../lib/telemetry/index.js'
 import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 
 interface FastPathDeps {
@@ -28,7 +27,6 @@ interface FastPathDeps {
   /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
   readonly unread: UnreadResponses
-  readonly requestDuration: Distribution
 }
 
 /**
@@ -60,10 +58,8 @@ export class FastPath {
     const start = (): void => {
       if (!this.#deps.connections.admit(request, response)) return
       this.#deps.floods.admit(request, response, () => {
-        if (request.method === 'GET' && this.#serveCached(request, response, port)) {
-          this.cachedCount++
-          this.#deps.requestDuration.countUntimed()
-        } else this.#deps.slowPath(request, response, port)
+        if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
+        else this.#deps.slowPath(request, response, port)
       })
     }
     // The responses of a multiplexed connection have no order.

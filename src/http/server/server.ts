@@ -291,7 +291,6 @@ export class HttpServer {
       connections: this.#connections,
       commonHeaders: () => this.#prepared.common.length,
       unread: this.#deps.unread,
-      requestDuration: this.#requestDuration(),
     })
   }
 
@@ -346,6 +345,7 @@ export class HttpServer {
     return this.#deps.metrics.distribution(
       'http.request_seconds',
       'Response time in seconds, excluding blocking queries and forwarded requests',
+      () => this.#fastPath.cachedCount,
     )
   }
 

@@ -1,6 +1,7 @@
-import { collectDefaultMetrics, Counter as PromCounter, Gauge as PromGauge, Histogram, Registry } from 'prom-client'
+import { collectDefaultMetrics, Counter as PromCounter, Gauge as PromGauge, Registry } from 'prom-client'
 import type { Clock, Timer } from '../async/clock.js'
 import { MusterError } from '../errors.js'
+import { Histogram, secondsBounds } from './histogram.js'
 import { SampleAggregator, intervalMilliseconds, counterAggregate, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
 import type { GaugeValue, IntervalMetrics } from './statsd.js'
@@ -20,9 +21,6 @@ export interface MetricsOptions {
   /** Called with each interval's metrics when it ends. */
   readonly onInterval?: (aggregates: IntervalMetrics) => void
 }
-
-/** Bucket upper bounds in seconds. Response times range from microseconds to seconds. */
-const buckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 type Aggregates = Readonly<Record<string, Aggregate>>
 interface Interval {
@@ -72,16 +70,15 @@ class LabeledGaugeInstrument {
 
 class DistributionInstrument implements Distribution {
   current = new SampleAggregator()
-  readonly #histogram: Histogram
-  constructor(histogram: Histogram) {
-    this.#histogram = histogram
+  readonly help: string
+  readonly histogram: Histogram
+  constructor(help: string, untimedCount: () => number) {
+    this.help = help
+    this.histogram = new Histogram(secondsBounds, untimedCount)
   }
   observe(value: number): void {
     this.current.observe(value)
-    this.#histogram.observe(value)
-  }
-  countUntimed(): void {
-    this.#histogram.observe(0)
+    this.histogram.observe(value)
   }
 }
 
@@ -162,20 +159,22 @@ class MetricsRegistry implements Metrics {
     gauges.labelled = labelled
   }
 
-  distribution(name: string, help: string): Distribution {
-    return this.#getOrCreate(name, DistributionInstrument, () => {
-      const histogram = new Histogram({ name: this.#promName(name), help, buckets, registers: [this.#registry] })
-      return new DistributionInstrument(histogram)
-    })
+  distribution(name: string, help: string, untimedCount = () => 0): Distribution {
+    return this.#getOrCreate(name, DistributionInstrument, () => new DistributionInstrument(help, untimedCount))
   }
 
-  prometheus(extra: readonly RequestGauge[] = []): Promise<string> {
+  async prometheus(extra: readonly RequestGauge[] = []): Promise<string> {
+    const histograms = [...this.#instruments].flatMap(([name, instrument]) =>
+      instrument instanceof DistributionInstrument
+        ? [`\n${instrument.histogram.text(this.#promName(name), instrument.help)}`]
+        : [],
+    )
     const registry = new Registry()
     for (const { name, help, labelNames, series } of extra) {
       const gauge = new PromGauge({ name: this.#promName(name), help, labelNames, registers: [registry] })
       for (const { labels, value } of series) gauge.set(labels, value)
     }
-    return Registry.merge([this.#registry, registry]).metrics()
+    return (await Registry.merge([this.#registry, registry]).metrics()) + histograms.join('')
   }
 
   json(extra: readonly RequestGauge[] = []): Promise<Readonly<Record<string, unknown>>> {

@@ -51,8 +51,6 @@ export interface Gauge {
 /** A distribution of observed values (seconds, bytes). */
 export interface Distribution {
   observe(value: number): void
-  /** Counts an event that was too fast to measure. It appears only in Prometheus' histogram, in the first bucket. */
-  countUntimed(): void
 }
 
 /** A metric's values by label value, read at each collection. */
@@ -71,8 +69,11 @@ export interface Metrics {
   gauge(name: string, help: string, read?: () => number): Gauge
   /** Registers a gauge with one value per label value. */
   gauges(name: string, help: string, labelled: LabeledValues): void
-  /** Registers a distribution of durations in seconds. */
-  distribution(name: string, help: string): Distribution
+  /**
+   * Registers a distribution of durations in seconds.
+   * @param untimedCount returns the number of additional events that were too fast to measure; read at each collection
+   */
+  distribution(name: string, help: string, untimedCount?: () => number): Distribution
   /** Prometheus text format 0.0.4. */
   prometheus(extra?: readonly RequestGauge[]): Promise<string>
   /** Returns `{Timestamp,Gauges,Points,Counters,Samples}` for `/v1/agent/metrics`. */

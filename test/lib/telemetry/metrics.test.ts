@@ -20,8 +20,7 @@ void t.test('counters, gauges and histograms are rendered in the Prometheus text
   metrics.counter('http.requests', 'Requests', () => 12)
   metrics.gauge('etcd.size', 'Bytes', () => Number.NaN)
   metrics.gauges('members', 'Members', { label: 'status', read: () => ({ alive: 3, failed: 0 }) })
-  const took = metrics.distribution('kv.apply', 'Seconds')
-  for (let i = 0; i < 1000; i++) took.countUntimed()
+  const took = metrics.distribution('kv.apply', 'Seconds', () => 1000)
   for (let i = 1; i <= 100; i++) took.observe(i / 100)
   const text = await metrics.prometheus()
   for (const line of [
