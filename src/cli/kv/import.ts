@@ -9,8 +9,9 @@ import { tryReadOrigins } from '../../api-client/origins.js'
 import type { CliCommand } from '../command.js'
 import { unwrapBase64, readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
-import { keyArgument, kvPairs, kvWrite } from '../../api-client/kv.js'
+import { keyArgument, kvPairs } from '../../api-client/kv.js'
 import { parseUserJson } from '../input/parse-json.js'
+import { batchesOf, mayHaveApplied, writeBatch, type KeyWrite } from './write-batches.js'
 
 interface ExportedKey {
   readonly key: string
@@ -21,7 +22,7 @@ interface ExportedKey {
 export const command: CliCommand = {
   usage: 'kv import [options] DATA',
   description:
-    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written. Keys that the servers declare are skipped, which is an error if they differ.',
+    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written. Keys that the servers declare are skipped, which is an error if they differ. It prints each key that it has written, and stops at the first key that fails.',
   examples: [
     ['muster kv import @backup.json', 'from a file'],
     ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
@@ -50,33 +51,39 @@ export const command: CliCommand = {
     const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
     const client = await ApiClient.connect(flags, io)
     const origins = await tryReadOrigins(client, 'key', { prefix })
+    const writes: KeyWrite[] = []
     let code = 0
     for (const entry of entries) {
       const key = prefix === '' ? entry.key : `${prefix}/${keyArgument(entry.key)}`
       const origin = origins.get(key)
-      if (origin === undefined) {
-        await write(client, key, entry.flags, entry.value)
-        io.out(`Imported: ${printable(key)}\n`)
-      } else if (
-        (await kvPairs(client, key, {})).some(one => one.flags === entry.flags && one.value.equals(entry.value))
-      )
+      if (origin === undefined) writes.push({ ...entry, key })
+      else if ((await kvPairs(client, key, {})).some(one => one.flags === entry.flags && one.value.equals(entry.value)))
         io.out(`Unchanged: ${printable(key)}\n`)
       else {
         io.err(`Error! Did not import ${printable(`${key}: it is declared at ${origin}`)}, and differs\n`)
         code = 1
       }
     }
+    for (const batch of batchesOf(writes)) await importBatch(client, batch, io)
     return code
   },
 }
 
 /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; the preceding keys remain written */
-async function write(client: ApiClient, key: string, flags: bigint, value: Buffer): Promise<void> {
+async function importBatch(client: ApiClient, batch: readonly KeyWrite[], io: Io): Promise<void> {
+  const lines = (label: string): string => batch.map(({ key }) => `${label}: ${printable(key)}\n`).join('')
   try {
-    await kvWrite(client, 'PUT', key, { flags: String(flags) }, value)
+    await writeBatch(client, batch)
+    io.out(lines('Imported'))
   } catch (cause) {
     if (!(cause instanceof MusterError)) throw cause
-    throw new MusterError(cause.code, `Failed writing data for key ${key}: ${cause.message}`, {
+    if (mayHaveApplied(cause)) io.err(lines('May have been imported'))
+    else if (batch.length > 1) {
+      // Single writes find the key that caused the rejection, and fit a limit that is lower than the default.
+      for (const write of batch) await importBatch(client, [write], io)
+      return
+    }
+    throw new MusterError(cause.code, `Failed writing data for key ${batch[0]?.key}: ${cause.message}`, {
       cause,
       ...(cause.hint !== undefined && { hint: cause.hint }),
     })

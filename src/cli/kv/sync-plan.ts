@@ -2,14 +2,10 @@ import { listKeyFiles, unreadable, type KeySource } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { KvPair } from '../../api-client/kv.js'
+import type { KeyWrite } from './write-batches.js'
 
-/** `index` is the ModifyIndex that the key must still have, or 0 if it must not exist. */
-export interface KeyChange {
+export interface KeyChange extends KeyWrite {
   readonly op: 'add' | 'change' | 'remove'
-  readonly key: string
-  readonly value?: Buffer
-  readonly flags: bigint
-  readonly index: number
 }
 
 interface SyncPlan {

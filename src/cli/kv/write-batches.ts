@@ -2,13 +2,21 @@ import { unexpected } from '../../api-client/response.js'
 import { tryParseObject, objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { jsonText } from '../../lib/json/write.js'
-import type { ApiClient } from '../api/client.js'
+import { isNotListening, type ApiClient } from '../api/client.js'
 import { kvWrite } from '../../api-client/kv.js'
-import type { KeyChange } from './sync-plan.js'
 
 /** The default limits of a transaction, in muster and in Consul. */
 const maxOperations = 64
 const maxBodyBytes = 512 * 1024
+
+export interface KeyWrite {
+  readonly key: string
+  /** Undefined deletes the key. */
+  readonly value?: Buffer
+  readonly flags: bigint
+  /** The ModifyIndex that the key must still have, or 0 if it must not exist. Undefined writes it in any case. */
+  readonly index?: number
+}
 
 /** The first `applied` changes are written. The next `unknown` ones may be, since their response was lost. */
 export interface SyncProgress {
@@ -17,47 +25,53 @@ export interface SyncProgress {
   readonly error?: MusterError
 }
 
-const operationOf = ({ key, value, flags, index }: KeyChange): string =>
-  jsonText({
-    KV: { Verb: value ? 'cas' : 'delete-cas', Key: key, Value: value?.toString('base64'), Flags: flags, Index: index },
-  })
-
-/** Groups changes into as few transactions as fit, in order. */
-function batchesOf(changes: readonly KeyChange[]): readonly (readonly KeyChange[])[] {
-  const batches: KeyChange[][] = []
-  let bytes = Infinity
-  for (const change of changes) {
-    const size = Buffer.byteLength(operationOf(change)) + 1
-    if (bytes + size > maxBodyBytes || batches.at(-1)?.length === maxOperations) {
-      batches.push([])
-      bytes = 1
-    }
-    batches.at(-1)?.push(change)
-    bytes += size
-  }
-  return batches
+function operationOf({ key, value, flags, index }: KeyWrite): string {
+  const Verb = value === undefined ? 'delete-cas' : index === undefined ? 'set' : 'cas'
+  return jsonText({ KV: { Verb, Key: key, Value: value?.toString('base64'), Flags: flags, Index: index } })
 }
 
+/** Groups writes into as few transactions as fit, in order. */
+export function* batchesOf(writes: readonly KeyWrite[]): Generator<readonly KeyWrite[]> {
+  let batch: KeyWrite[] = []
+  let bytes = 1
+  for (const write of writes) {
+    const size = Buffer.byteLength(operationOf(write)) + 1
+    if (batch.length > 0 && (bytes + size > maxBodyBytes || batch.length === maxOperations)) {
+      yield batch
+      batch = []
+      bytes = 1
+    }
+    batch.push(write)
+    bytes += size
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** Whether a request that failed with this error may have been applied nevertheless. */
+export const mayHaveApplied = (error: MusterError): boolean =>
+  (error.status ?? 500) >= 500 && !isNotListening(error.cause)
+
 /** Applies changes with check-and-set, and stops at the first request that fails. */
-export async function writeChanges(client: ApiClient, changes: readonly KeyChange[]): Promise<SyncProgress> {
+export async function writeChanges(client: ApiClient, changes: readonly KeyWrite[]): Promise<SyncProgress> {
   let applied = 0
   for (const batch of batchesOf(changes)) {
     try {
       await writeBatch(client, batch)
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      return { applied, unknown: (error.status ?? 500) < 500 ? 0 : batch.length, error }
+      return { applied, unknown: mayHaveApplied(error) ? batch.length : 0, error }
     }
     applied += batch.length
   }
   return { applied, unknown: 0 }
 }
 
-async function writeBatch(client: ApiClient, batch: readonly KeyChange[]): Promise<void> {
+/** Applies all writes of a batch, or none. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+export async function writeBatch(client: ApiClient, batch: readonly KeyWrite[]): Promise<void> {
   const [first] = batch
   // Base64 makes a large value too large for a transaction.
   if (batch.length === 1 && first?.value !== undefined) {
-    const query = { cas: String(first.index), flags: String(first.flags) }
+    const query = { cas: first.index?.toString(), flags: String(first.flags) }
     if (await kvWrite(client, 'PUT', first.key, query, first.value)) return
     throw rejection(first, 'it was changed after it was read')
   }
@@ -68,5 +82,5 @@ async function writeBatch(client: ApiClient, batch: readonly KeyChange[]): Promi
   throw response.status === 409 && failed !== undefined ? rejection(failed, String(What)) : unexpected(response)
 }
 
-const rejection = ({ key }: KeyChange, reason: string): MusterError =>
+const rejection = ({ key }: KeyWrite, reason: string): MusterError =>
   new MusterError('CLI_ANSWER', `the write of ${key} was rejected: ${reason}`, { status: 409 })
