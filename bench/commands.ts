@@ -4,7 +4,7 @@ import { program } from '../test/support/agent-process.js'
 import { compareTimes } from './support/compare.js'
 import { commandOf, isMuster, timeCommand } from './support/launch.js'
 import { options } from './support/options.js'
-import { declaration, withFileServers, withServiceFiles, type FileServer } from './support/service-files.js'
+import { declaration, withFileServers, withServiceFiles, timeAgainst } from './support/service-files.js'
 
 const bareNode = (): Promise<number> => timeCommand([options.commandNode, '-e', '0'])
 
@@ -16,13 +16,21 @@ export async function run(): Promise<void> {
   await validate('validate, 5,000 files', 5000)
   await validate('validate, one file', 1)
   await withFileServers(1, async ({ ours, peer }) => {
-    const time = (side: FileServer, ...args: readonly string[]): Promise<number> =>
-      timeProgram(side.program, ...args, `-http-addr=${side.server.url}`)
-    await compareTimes('reload, one file', { ours, peer }, side => time(side, 'reload'), bareNode)
+    await compareTimes('reload, one file', { ours, peer }, side => timeAgainst(side, 'reload'), bareNode)
+    for (const [command, ...args] of [
+      ['kv put', 'a', 'b'],
+      ['kv get', 'a'],
+      ['members'],
+      ['lock', 'job', 'true'],
+    ] as const)
+      await compareTimes(command, { ours, peer }, side => timeAgainst(side, command, ...args), bareNode)
     await compareTimes(
       'lookup (Consul: catalog nodes -service)',
       { ours, peer },
-      side => (isMuster(side.program) ? time(side, 'lookup', 'few') : time(side, 'catalog', 'nodes', '-service=few')),
+      side =>
+        isMuster(side.program)
+          ? timeAgainst(side, 'lookup', 'few')
+          : timeAgainst(side, 'catalog nodes', '-service=few'),
       bareNode,
     )
   })

@@ -5,10 +5,10 @@ import { residentMegabytes } from './support/memory.js'
 import { withFileServers } from './support/service-files.js'
 
 /**
- * Measures the memory of a single server and of a client agent after two idle minutes, when V8 has released what the
+ * Measures the memory of a single server and of a client agent after three idle minutes, when V8 has released what the
  * start needed. The baseline is Node.js with only a timer.
  */
-export const run = (seconds = 120): Promise<void> =>
+export const run = (seconds = 180): Promise<void> =>
   withSides('cluster', cluster =>
     withFileServers(100, async single => {
       const bare = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' })

@@ -14,6 +14,7 @@ interface Bench {
 const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   'new-file': () => import('./new-file.js'),
   'commands': () => import('./commands.js'),
+  'bulk-commands': () => import('./bulk-commands.js'),
   'deploy': () => import('./deploy.js'),
   'agent': () => import('./agent.js'),
   'ready': () => import('./ready.js'),

@@ -11,7 +11,20 @@ import type { Costs } from './sizing.js'
 
 /** The benchmarks that the page needs, in its order. */
 export const published = [
-  ...['new-file', 'commands', 'scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
+  ...[
+    'new-file',
+    'commands',
+    'bulk-commands',
+    'scale',
+    'overload',
+    'dns',
+    'http',
+    'kv',
+    'agent',
+    'cold',
+    'client',
+    'idle',
+  ],
   ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'load'],
   ...['watches', 'reconnect', 'deploy', 'fetch'],
 ]

@@ -88,9 +88,10 @@ export async function compareTimes<Side>(
   { ours, peer }: { readonly ours: Side; readonly peer: Side | undefined },
   time: (side: Side, round: number) => Promise<number>,
   bare?: () => Promise<number>,
+  count = rounds,
 ): Promise<void> {
   const measured: Record<'ours' | 'peer' | 'bare', number>[] = []
-  for (let round = 0; round <= rounds; round++)
+  for (let round = 0; round <= count; round++)
     measured.push({
       ours: await time(ours, round),
       peer: peer === undefined ? 0 : await time(peer, round),
