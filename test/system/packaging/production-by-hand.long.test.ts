@@ -6,7 +6,6 @@ import { runOnMachines } from './chapter.js'
 import { packageFile } from './packages.js'
 import {
   bootFleet,
-  byHand,
   loseServers,
   onServer1,
   reinstall,
@@ -18,7 +17,29 @@ import {
 
 const deb = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 
-t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by hand', async t => {
+// The page describes the following steps in prose.
+const scheduleSnapshots = onServer1(`echo '{ snapshots: { directory: "/var/backups/muster" } }' > server/snapshots.json5
+cp server/snapshots.json5 /etc/muster/
+for address in 10.0.0.2 10.0.0.3; do scp server/snapshots.json5 $address:/etc/muster/; done`)
+
+const replaceServer3 = onServer1(`scp server3.json 10.0.0.3:/etc/muster/tokens.json
+scp server/* cluster.json5 10.0.0.3:/etc/muster/
+ssh 10.0.0.3 'systemctl restart muster && muster ready -wait=2m'
+muster operator autopilot state -wait=2m`)
+
+const restoreFirstServer = onServer1(`cd /root/muster && export MUSTER_HTTP_TOKEN_FILE=/root/muster/management.token
+cp server/acl.json5 /etc/muster/ && systemctl restart muster && muster ready -wait=2m
+muster snapshot restore /root/latest.snap`)
+
+const startRestoredCluster = onServer1(`cp server1.json /etc/muster/tokens.json
+cp server/* cluster.json5 /etc/muster/ && systemctl restart muster
+for n in 2 3; do
+  scp server$n.json 10.0.0.$n:/etc/muster/tokens.json
+  scp server/* cluster.json5 10.0.0.$n:/etc/muster/ && ssh 10.0.0.$n systemctl restart muster
+done
+muster operator autopilot state -wait=2m`)
+
+t.test('the steps in docs/clusters.md set up and restore a cluster by hand', async t => {
   const fleet = await bootFleet(t, deb)
   const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)
@@ -28,13 +49,13 @@ t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by 
     t.equal(await takeFailures(client), '', `no lookup failed during ${after}`)
   }
 
-  const setup = byHand('Create and copy the files')
+  const setup = tutorialBlocks(['docs/clusters.md', 'With secrets of your own'])
   await runOnMachines(t, [...section('Install'), ...setup, ...section('Forward DNS')], fleet)
   const startFleet = tutorialBlocks(['docs/deploy-from-git.md', 'Start a fleet']).slice(0, 1)
   await runOnMachines(t, [...startFleet, ...section('Add a service'), onServer1('cd /root/muster')], fleet)
   await startProbe(client)
   await admin('muster kv put greeting hello')
-  await runOnMachines(t, byHand('Back up its secrets'), fleet)
+  await runOnMachines(t, [scheduleSnapshots], fleet)
   await isHealthy('the installation')
 
   t.match(await client.get('curl -s 127.0.0.1:8500/v1/kv/greeting'), 'Permission denied')
@@ -49,11 +70,11 @@ t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by 
   t.equal(await secrets(), original, 'repeating the first step retains the secrets')
 
   await reinstall(t, fleet, deb, [2])
-  await runOnMachines(t, byHand('Replace one of its servers'), fleet)
+  await runOnMachines(t, [replaceServer3], fleet)
   await isHealthy('the replacement')
 
   await loseServers(t, fleet, deb, '/root')
-  await runOnMachines(t, byHand('Restore its servers'), fleet)
+  await runOnMachines(t, [restoreFirstServer, startRestoredCluster], fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
 

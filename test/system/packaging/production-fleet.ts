@@ -19,9 +19,7 @@ const linkedTasks: Readonly<Record<string, Tutorial>> = {
 export const section = (...headings: string[]): readonly LocatedBlock[] =>
   headings.flatMap(heading => tutorialBlocks(linkedTasks[heading] ?? ['docs/production.md', heading]))
 
-export const byHand = (heading: string): readonly LocatedBlock[] => tutorialBlocks(['docs/cluster-by-hand.md', heading])
-
-/** A command that a page gives in its prose, for the shell of `server1`. */
+/** A step that a page gives in its prose, for the shell of `server1`. */
 export const onServer1 = (command: string): LocatedBlock => ({
   language: 'sh',
   text: `# On server1\n${command}`,
