@@ -33,7 +33,7 @@ async function measure(product: Product): Promise<readonly (readonly string[])[]
 }
 
 /**
- * Runs each fault of the drill alone, and prints the table of docs/outages.md. A `*` marks a fault from which the
+ * Runs each fault of the drill alone, and prints the table of docs/failures.md. A `*` marks a fault from which the
  * deployment did not recover in two minutes. It needs root, and about a quarter of an hour for each side.
  * `DRILL_FAULTS=REGEX` selects faults by name.
  */
