@@ -28,20 +28,17 @@ const goodLength = 300
 const longestText = 160
 
 /**
- * Returns a function that finds the example and the errors for an endpoint and method.
+ * Returns a function that finds the example for an endpoint and method.
  * @param examples recorded examples, each with `http` and `expect`; the first one for an operation is used
  * @param recordings other recordings; the best one is used if an operation has no example
  * @param endpointAt returns the endpoint at a path, or undefined
  */
-export function exchangesOf({ examples, recordings, endpointAt }) {
+export function examplesOf({ examples, recordings, endpointAt }) {
   const [shown, others] = [examples, recordings].map(steps => byEndpoint(steps, endpointAt))
   return (endpoint, method) => {
     const of = known => (known.get(endpoint) ?? []).filter(({ http }) => (http.method ?? 'GET') === method)
     const successful = steps => steps.filter(({ expect }) => expect.status < 300)
-    return {
-      example: exampleText(successful(of(shown))[0] ?? bestOf(successful(of(others)))),
-      errors: errorsOf(of(others)),
-    }
+    return exampleText(successful(of(shown))[0] ?? bestOf(successful(of(others))))
   }
 }
 
@@ -73,9 +70,19 @@ function bestOf(all) {
 const exampleText = step =>
   step && {
     request: requestText(step.http),
-    response: responseText(step.expect.body),
+    response: responseText(isRead(step.http) ? withFirstEntries(step.expect.body) : step.expect.body),
     hasIndex: step.expect.headers?.['x-consul-index'] !== undefined,
   }
+
+const isRead = ({ method = 'GET' }) => method === 'GET'
+
+/** Shortens each list of objects to its first entry, since the others have the same fields. */
+function withFirstEntries(value) {
+  if (value === null || typeof value !== 'object') return value
+  if (!Array.isArray(value))
+    return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, withFirstEntries(field)]))
+  return typeof value[0] === 'object' ? [withFirstEntries(value[0])] : value
+}
 
 function requestText({ method = 'GET', path, body }) {
   const sent = body === undefined ? '' : `\n\n${typeof body === 'string' ? body : formatJson(body)}`
@@ -129,49 +136,3 @@ function onOneLine(value) {
 }
 
 const shortened = text => (text.length > longestText ? `${text.slice(0, longestText / 2)}...` : text)
-
-/** Errors that are common to all endpoints and documented in the overview. */
-const commonErrors =
-  /^(?:Permission denied|ACL not found$|ACL support disabled|method \w+ not allowed|No path to datacenter|Access is restricted|Endpoint is blocked)/
-
-/** Errors with status 400 that say no more than the overview does about that status. */
-const malformedRequests = [
-  /^(?:Bad request: )?Missing /,
-  /^(?:Invalid value for|Invalid index|Invalid wait time|Cannot specify \?stale with)/,
-  /decode failed|decoding failed|Error parsing|Failed to parse body/,
-  /in URL and payload do not match$/,
-]
-
-/** Errors with status 500 that say no more than the overview does about that status. */
-const invalidInputs = [
-  /no \w+ is set$|is missing the [\w ]+ field/,
-  /UUID must be 36|invalid UUID$|not a valid UUID$/,
-  /^No such ACL |^[Cc]annot find (?:token|policy|role|binding rule|auth method) /,
-]
-
-const isInvalidInput = (status, text) => status === 500 && invalidInputs.some(pattern => pattern.test(text))
-
-/** @param hasBody whether the request had a body, in which case a missing name is a required field of that body */
-const isMalformed = (status, text, hasBody) =>
-  status === 400 && !(hasBody && text.startsWith('Missing ')) && malformedRequests.some(pattern => pattern.test(text))
-
-/** Returns the errors as status and message. Of messages that differ only in names and numbers, keeps the first. */
-function errorsOf(all) {
-  const errors = all.flatMap(({ http, expect: { status, body } }) =>
-    status >= 400
-    && typeof body === 'string'
-    && body !== ''
-    && !/<any>| elements>/.test(body)
-    && !commonErrors.test(body)
-    && !isInvalidInput(status, body)
-    && !isMalformed(status, body, http.body !== undefined)
-      ? [[status, shortened(realistic(body).replaceAll(/\s+/g, ' '))]]
-      : [],
-  )
-  const kinds = new Map()
-  for (const [status, text] of errors) {
-    const kind = `${status} ${text.replaceAll(/"[^"]*"|'[^']*'|\d+|=\w*|nothing|absent|(?<=invalid keys: |accessed: ).*/g, '')}`
-    if (!kinds.has(kind)) kinds.set(kind, [status, text])
-  }
-  return [...kinds.values()].sort(([a], [b]) => a - b)
-}

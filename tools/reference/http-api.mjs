@@ -1,5 +1,5 @@
 // Generates the HTTP API reference from the route definitions and recorded requests and responses.
-import { exchangesOf } from './exchanges.mjs'
+import { examplesOf } from './exchanges.mjs'
 import { anchor, blocks, code, fenced, listed, table } from './markdown.mjs'
 
 /** Pages and their path prefixes. An endpoint belongs to the first page that matches. */
@@ -35,14 +35,14 @@ export const endpointsOf = routes =>
  * Returns the pages by name.
  * @param routes all endpoints
  * @param parameters shared parameters, by group
- * @param recorded the arguments of `exchangesOf`
+ * @param recorded the arguments of `examplesOf`
  */
 export function httpPages({ routes, parameters, ...recorded }) {
-  const exchangeOf = exchangesOf(recorded)
+  const exampleOf = examplesOf(recorded)
   const pages = pagesOf(routes)
   return {
     'http-api.md': overview(pages, parameters),
-    ...Object.fromEntries(pages.map(page => [page.file, areaPage(page, parameters, exchangeOf)])),
+    ...Object.fromEntries(pages.map(page => [page.file, areaPage(page, parameters, exampleOf)])),
   }
 }
 
@@ -65,7 +65,7 @@ const overview = (pages, { common, waiting, freshness, cached, filter, nodeMeta,
     `# HTTP API
 
 muster implements the HTTP API of Consul 1.10 through 1.22 and adds some endpoints; see the [differences](consul.md). This reference shows the responses of the default [\`consul_version\`](../coming-from-consul.md#choose-a-consul-version). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
-or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. An example shows only the response if its request is just the method and the path. The IDs, times and indexes in the examples will differ from yours.`,
+or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. An example shows only the response if its request is just the method and the path. In the response to a read, an example shows only the first entry of each list. The endpoints under \`/v1/internal\` serve the web UI and other servers, and their responses are not shown.`,
     `## Common parameters
 
 Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
@@ -78,7 +78,7 @@ All other endpoints apply to the agent that receives the request.`,
 fails with 503, as it does while the agent leaves. If a leave begins meanwhile, the connection is closed. \`muster template\` uses it.`,
     `## Errors
 
-An error response has a one-line text body, and the \`X-Muster-Hint\` header suggests a fix. Any endpoint can return these statuses:`,
+An error response has a one-line text body, and the \`X-Muster-Hint\` header suggests a fix. Where Consul has the same error, the text is Consul's. The endpoints share these statuses:`,
     table(
       ['status', 'meaning'],
       [
@@ -93,7 +93,9 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
         ],
         ['404', 'the endpoint or the requested object does not exist'],
         ['405', 'unsupported method; the `Allow` header lists the supported ones'],
+        ['409', 'a file declares the object, the object is mirrored from Consul, or it has changed since your read'],
         ['413', 'the body is too large'],
+        ['429', 'a [limit](limits.md) on connections or requests is reached'],
         [
           '500',
           '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500. Examples are a missing name in an ACL object, an ID that is not a UUID, and a reference to an ACL object that does not exist',
@@ -137,28 +139,62 @@ const parameterTable = parameters =>
     Object.entries(parameters).map(([name, meaning]) => [code(name), meaning]),
   )
 
-function areaPage({ title, entries }, parameters, exchangeOf) {
+const isInternal = path => path.startsWith('/v1/internal/')
+
+function areaPage({ title, entries }, parameters, exampleOf) {
   const summaries = entries.map(({ operation }) => operation.summary)
   const duplicate = summaries.find((summary, at) => summaries.indexOf(summary) !== at)
   if (duplicate !== undefined)
     throw new Error(`two endpoints of the page "${title}" have the same summary: ${duplicate}`)
-  const exchanges = entries.map(({ endpoint, methods }) => exchangeOf(endpoint, methods[0]))
-  const firstSummaryWith = ({ example }) =>
-    summaries[exchanges.findIndex(other => other.example?.response?.shape === example?.response?.shape)]
+  const examples = entries.map(({ path, endpoint, methods }) => {
+    const example = exampleOf(endpoint, methods[0])
+    return example && isInternal(path) ? { ...example, response: undefined } : example
+  })
+  const firstSummaryWith = example =>
+    summaries[examples.findIndex(other => other?.response?.shape === example?.response?.shape)]
+  const page = {
+    acceptsDc: entries.every(({ endpoint }) => endpoint.accepts === 'forwarded'),
+    parameters: frequentParameters(entries, parameters),
+  }
   return blocks(
     `# ${title}`,
     'See the [API overview](../http-api.md) for authentication, errors and blocking queries.',
-    entries.map((entry, at) => section(entry, parameters, exchanges[at], firstSummaryWith(exchanges[at]))),
+    page.acceptsDc && 'Every endpoint of this page supports [`dc`](../http-api.md#common-parameters).',
+    Object.keys(page.parameters).length > 0
+      && blocks('Several endpoints support the following parameters:', parameterTable(page.parameters)),
+    entries.map((entry, at) => section(entry, parameters, page, examples[at], firstSummaryWith(examples[at]))),
   )
 }
 
-/** @param model the summary of the page's first endpoint whose example response has the same shape */
-function section({ methods, path, endpoint, operation }, groups, { example, errors }, model) {
-  const { summary, details, body, parameters = {} } = operation
-  const { waiting, cached, filter, nodeMeta, near } = groups
+/** A parameter that this many endpoints of a page accept with the same meaning is described once. */
+const manyEndpoints = 4
+
+/** Returns the parameters of an operation that the overview does not describe. */
+function ownParameters({ parameters = {} }, { waiting, cached, filter, nodeMeta, near }) {
   const shared = { ...waiting, ...cached, ...filter, ...nodeMeta, ...near }
-  const own = Object.fromEntries(Object.entries(parameters).filter(([name, text]) => shared[name] !== text))
-  const features = sharedFeatures(path, endpoint, parameters, groups)
+  return Object.entries(parameters).filter(([name, text]) => shared[name] !== text)
+}
+
+function frequentParameters(entries, groups) {
+  const all = entries.flatMap(({ operation }) => ownParameters(operation, groups))
+  const count = ([name, text]) => all.filter(other => other[0] === name && other[1] === text).length
+  return Object.fromEntries(all.filter(parameter => count(parameter) >= manyEndpoints))
+}
+
+/**
+ * @param page what the head of the page says about all of its endpoints
+ * @param model the summary of the page's first endpoint whose example response has the same shape
+ */
+function section({ methods, path, endpoint, operation }, groups, page, example, model) {
+  const { summary, details, body, parameters = {} } = operation
+  const { waiting } = groups
+  const isOnPage = ([name, text]) => page.parameters[name] === text
+  const own = ownParameters(operation, groups)
+  const described = own.filter(parameter => !isOnPage(parameter))
+  const features = [
+    ...sharedFeatures(path, endpoint, parameters, groups, page),
+    ...own.filter(isOnPage).map(([name]) => code(name)),
+  ]
   if (parameters.index === waiting.index && example?.hasIndex === false)
     throw new Error(`${path} is documented as a blocking query, but its recorded response has no X-Consul-Index`)
   return blocks(
@@ -170,14 +206,9 @@ function section({ methods, path, endpoint, operation }, groups, { example, erro
       ...(features.length === 0 ? [] : [`- Supports ${listed(features)}.`]),
       ...(body === undefined ? [] : [`- Body: ${body}`]),
     ].join('\n'),
-    Object.keys(own).length > 0 && parameterTable(own),
+    described.length > 0 && parameterTable(Object.fromEntries(described)),
     example && !repeatsEndpoint(example, methods[0], path) && fenced('http', example.request),
     example?.response && responseBlock(example.response, summary, model),
-    errors.length > 0
-      && table(
-        ['status', 'meaning'],
-        errors.map(([status, text]) => [String(status), code(text)]),
-      ),
   )
 }
 
@@ -199,7 +230,7 @@ function responseBlock({ language, text }, summary, model) {
  * Returns links to the shared parameters that an endpoint accepts.
  * @throws Error if it accepts only some parameters of a feature, because the feature's name would then mislead
  */
-function sharedFeatures(path, endpoint, parameters, { waiting, freshness, cached, filter, nodeMeta, near }) {
+function sharedFeatures(path, endpoint, parameters, { waiting, freshness, cached, filter, nodeMeta, near }, page) {
   const link = (text, fragment) => `[${text}](../http-api.md#${fragment})`
   const accepted = group => Object.keys(group).filter(name => parameters[name] === group[name])
   const feature = (group, text) => {
@@ -212,7 +243,7 @@ function sharedFeatures(path, endpoint, parameters, { waiting, freshness, cached
     feature(freshness, 'consistency modes'),
     ...accepted(cached).map(name => link(code(name), 'consistency-modes')),
     ...accepted({ ...filter, ...nodeMeta, ...near }).map(name => link(code(name), 'filtering-and-sorting')),
-    endpoint.accepts === 'forwarded' && link(code('dc'), 'common-parameters'),
+    endpoint.accepts === 'forwarded' && !page.acceptsDc && link(code('dc'), 'common-parameters'),
     endpoint.accepts === 'own-node' && !endpoint.servesExternalNodes && link(code('node'), 'common-parameters'),
   ].filter(Boolean)
 }

@@ -16,7 +16,7 @@ export const manifestRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List the deployed files of a node',
       details:
-        "The node's agent reads its config directory that ends in `hosts/NODE`, and the `common` beside `hosts` if it loads that too. The response has their parent `Directory`, the `Host` as the directory spells it, `LoadsCommon`, the `Revision` on disk (`null` without a readable file), the settings of its `DNS` server as they are `Running` and as they will be `AfterRestart`, and `Files`. Each file has a `Path`, `Executable` and a SHA-256 `Hash`, which is empty for a symbolic link and for anything unreadable. `Directory` is empty if the agent has no such directory. The status is 404 for an unknown node, 501 for an agent of an older release, and 503 if its agent does not respond.",
+        "The node's agent reads its config directory that ends in `hosts/NODE`, and the `common` beside `hosts` if it loads that too. The response has their parent `Directory`, the `Host` as the directory spells it, `LoadsCommon`, the `Revision` on disk (`null` without a readable file), the settings of its `DNS` server as they are `Running` and as they will be `AfterRestart`, and `Files`. Each file has a `Path`, `Executable` and a SHA-256 `Hash`, which is empty for a symbolic link and for anything unreadable. `Directory` is empty if the agent has no such directory. The status is 404 for an unknown node, 501 for an agent that is starting or is of the previous release, and 503 if its agent does not respond.",
       requires: { checkedByHandler: `\`agent:read\` on the node, and \`key:write\` on \`${lockKey}\`` },
       filtersBy: 'nothing',
       handler: async ({ caller, rest: node }) => {

@@ -7,6 +7,8 @@ import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 import { entryId } from '../../request/entry-id.js'
 
+const statusCodes = 'The status is 200 if all checks pass, 429 for a warning, and 503 if critical or in maintenance.'
+
 /** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
 export const agentHealthRoutes = (deps: RouteDeps): readonly Route[] => [
   {
@@ -15,6 +17,7 @@ export const agentHealthRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'local',
     GET: {
       summary: 'Show the health of an instance as a status code',
+      details: statusCodes,
       parameters: { format: '`text` returns only the status.' },
       requires: { checkedByHandler: '`service:read` on the name of the service' },
       filtersBy: 'nothing',
@@ -26,6 +29,7 @@ export const agentHealthRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'local',
     GET: {
       summary: 'Show the health of a service as a status code',
+      details: statusCodes,
       parameters: { format: '`text` returns only the status.' },
       requires: { resource: 'service', access: 'read', name: ({ rest }) => rest },
       filtersBy: 'nothing',
