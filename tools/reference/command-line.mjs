@@ -3,7 +3,7 @@ import { blocks, code, fenced, listed, mergedRows, plain, table, toHeading } fro
 
 const introduction = `# Command line
 
-The same text is available from \`muster COMMAND -h\` and, if you installed a package, from \`man muster-COMMAND\`. Options start with one or two dashes and must come
+The same text, with more examples, is available from \`muster COMMAND -h\` and, if you installed a package, from \`man muster-COMMAND\`. Options start with one or two dashes and must come
 before the arguments. Give an option's value after \`=\` or as the next argument. The exit code is 0 on success, 1 on failure and 127 for an unknown
 command. Commands with other exit codes list them. Many commands accept the [options to reach an agent](#options-to-reach-an-agent) and the [options \`-datacenter\` and \`-stale\`](#options-of-reading-from-servers), which their sections do not repeat. A command without a usage line takes no arguments.
 
@@ -118,10 +118,16 @@ function optionTable(options) {
 
 const setsKey = option => option.key !== undefined && !hasNoEffect(option)
 
-/** Lists the options of the agent that set a key, which the page of configuration keys describes. */
-const keyOptionTable = options =>
+/** Says where the keys are described that the options of a command set. */
+const keyIntroductions = {
+  agent: 'Each of the following options sets a [configuration key](configuration.md).',
+  template:
+    "Each of the following options sets a key of consul-template's configuration. `muster template -h` describes them.",
+}
+
+const keyOptionTable = (command, options) =>
   blocks(
-    'Each of the following options sets a key. [Configuration keys](configuration.md) has the meaning and the default of each key.',
+    keyIntroductions[command],
     table(
       ['option', 'key'],
       options.map(({ usage, key, isRepeatable }) => [
@@ -145,14 +151,14 @@ function section(level, entry, groups, earlier) {
     .flatMap(group =>
       group.options.filter(option => has(entry, option)).map(option => toHeading(flagName(option), group.heading)),
     )
-  const examples = command.examples.filter(example => !repeatsUsage(name, example))
+  const example = command.examples.find(one => !repeatsUsage(name, one))
   return blocks(
     `${level} ${name}`,
     ![name, `${name} [options]`].includes(command.usage) && code(`muster ${command.usage}`),
     plain(command.description),
-    examples.length > 0 && fenced('sh', exampleLines(examples)),
+    example && fenced('sh', example.join('   # ')),
     described.length > 0 && optionTable(described),
-    own.some(setsKey) && keyOptionTable(own.filter(setsKey)),
+    own.some(setsKey) && keyOptionTable(name, own.filter(setsKey)),
     model && `See ${toHeading(code(model.name), model.name)} for the options ${listed(repeated.map(flagName))}.`,
     named.length > 0 && `${own.length > 0 ? 'Also accepts' : 'Accepts'} ${listed(named)}.`,
     command.exits
@@ -170,9 +176,3 @@ const repeatsUsage = (name, [line, meaning]) =>
   (line === `muster ${name}` && /^(?:all [\w ]+|a table|as text|list their names)?$/.test(meaning))
   || /^by (?:name|(?:accessor )?ID prefix)$/.test(meaning)
   || (line.startsWith(`muster ${name} -format=json`) && meaning === 'for scripts')
-
-/** Formats example commands with trailing comments, aligned unless a command is very long. */
-function exampleLines(examples) {
-  const width = Math.max(...examples.map(([line]) => line.length).filter(length => length <= 70), 0)
-  return examples.map(([line, meaning]) => `${line.padEnd(width)}   # ${meaning}`).join('\n')
-}
