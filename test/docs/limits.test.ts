@@ -26,19 +26,11 @@ const sources: Readonly<Record<string, string>> = {
   'Body of a coordinate update': 'http/routes/coordinate bodyLimit',
   'Nesting of a JSON body': 'http/request/json-limits maxDepth',
   'Values in a JSON body': 'http/request/json-limits maxCommas',
-  'Series of `consul_sync_denied`': 'http/routes/agent/metrics maxDeniedSeries',
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
-  'Services without instances that a server remembers for the health metrics':
-    'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
   'Files that `deploy` copies from `common`, and likewise from the directory of a host': 'deploy/layout/file-source maxDeployedFiles',
   'Time for each of the three copies to a host, and for its restart, unless `-wait` is longer': 'deploy/run/rollout maxCopyMs',
-  'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
-  'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
-  'Checks that are listed for each of the problems `advisory-failing`, `alias-unreadable` and `check-retained`':
-    'app/problems/check-problems maxListedChecks',
-  'Outdated agents that are listed as separate problems': 'app/problems/outdated-problems maxNamed',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Estimated memory of large responses that wait to be built; one address gets at most half':
@@ -63,7 +55,6 @@ const sources: Readonly<Record<string, string>> = {
   'Time for which a server waits for the manifest of another agent': 'cluster/node-manifest timeoutMs',
   'Patterns in `-node`': 'http/request/status-query maxPatterns',
   'Characters of a pattern in `-node`': 'http/request/status-query maxPatternLength',
-  'Size of the problems in that report': 'fleet/report maxReportBytes',
   'Distinct problems that the status lists. The same limit applies to its other lists.': 'fleet/status maxListed',
   'Entries of the change log with `-dev`': 'changes/memory maxLinesInMemory',
   'Entries that wait for the disk': 'changes/change-log maxBufferedLength',
@@ -86,7 +77,6 @@ const sources: Readonly<Record<string, string>> = {
   'Size of a directory of keys': 'config/key-files maxKeyFileBytes',
   'Declared objects in one transaction': 'declared/transactions maxChanges',
   'Size of a transaction of declared objects': 'declared/transactions maxBytes',
-  'Problems for each kind of declared object': 'declared/problems maxFailures',
   'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
     'external-nodes/check-sources maxCatalogChecks',
   "Time for which the agent ignores a check's failures because the agent has run out of file descriptors":
@@ -99,8 +89,6 @@ const sources: Readonly<Record<string, string>> = {
   'Region or zone': 'model/catalog/locality maxBytes',
   "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
   "Response body that a check's `expect` compares": 'checks/kinds/http/compare-response maxBodyBytes',
-  'Addresses of one host name that are tried at the same time, for example when a check opens a connection':
-    'lib/net/dial maxAttempts',
   'Entries in `tags_from_checks`': 'config/complete/tag-checks maxTagChecks',
   'Source of a template': 'lib/go-template/template maxSourceBytes',
   'Nesting of blocks and parentheses': 'lib/go-template/pipeline-parser maxNesting',
@@ -117,8 +105,6 @@ const sources: Readonly<Record<string, string>> = {
   'Queries of one template': 'consumers/template/renderer maxQueries',
   "Size of the agent's record of what a template was allowed to read. Each entry of a query result takes 5 bytes in the record. The record of its failovers has the same limit.":
     'consumers/template/baseline maxPersistedLength',
-  'Missing keys that the status of a template lists. The same limit applies to the list of filtered queries.':
-    'consumers/template/renderer maxReported',
   'Checks and commands of templates that run at once': 'consumers/template/commands maxProcesses',
   'On Windows, time that the agent waits to replace a file that another program has open':
     'lib/fs/rename-over maxWaitMs',
@@ -186,26 +172,17 @@ const sources: Readonly<Record<string, string>> = {
   "Response headers in a container's HTTP check": 'checks/container-limits containerHeaderBytes',
   "Response body in a container's HTTP check": 'checks/kinds/http/compare-response maxBodyBytes',
   "Response in a container's gRPC check": 'checks/container-limits containerMessageBytes',
-  "Amount by which the output of a container's check may exceed `output_max_size`":
-    'checks/container-limits containerExtraOutputBytes',
   'Services of all containers': 'agent/sources/docker/conflicts maxServices',
-  'Diagnostics of a container': 'agent/sources/docker/declare maxDiagnostics',
-  'Diagnostics in `/v1/agent/sources`': 'agent/sources/docker/source maxReportedDiagnostics',
   'Response of the engine': 'lib/docker/client maxResponseBytes',
   'Event of the engine': 'agent/sources/docker/engine maxEventLength',
   'Time for a response of the engine': 'agent/sources/docker/engine requestTimeoutMs',
   'File that `${file:PATH}` reads': 'config/read/expand maxFileBytes',
   'Characters that references such as `${NAME}` insert into one file': 'config/read/syntax/index sizeLimit',
-  'Instances whose definitions `muster explain` fetches from other nodes': 'cli/explain/facts maxRemoteLookups',
-  'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
   'Addresses that are served over UDP when DNS listens on all addresses': 'dns/udp-wildcard maxSockets',
-  "Part of Linux's routing table that the agent reads. The agent uses the table to find the addresses of interfaces that are not running.":
-    'config/resolve/machine-interfaces maxTableBytes',
   'TCP connections': 'dns/tcp defaultLimits.connections',
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',
   'Queries in flight to recursors': 'dns/recursors maxInFlight',
-  'DNS questions that are tracked for the problem `dns-serving-critical`': 'dns/critical-answers maxTracked.entries',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
   'Time for which nodes without heartbeats count as alive if the servers cannot reach any client agent':
@@ -254,7 +231,6 @@ const sources: Readonly<Record<string, string>> = {
   "Services in a server's ACL decision on one request with `?node=`": 'cluster/decisions/messages maxServices',
   'Removed machines that the servers remember': 'acl/store/commands/remove-machine maxRemovedMachines',
   'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
-  'Characters in the error message of an auto-join lookup': 'auto-join/auto-join maxFailureLength',
   'Duration of a request to a cloud provider': 'auto-join/request timeoutMs',
   'Response of a cloud provider': 'auto-join/request maxResponseBytes',
   "Pages of a cloud provider's response": 'auto-join/request maxPages',
