@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { readAtMost } from '../data/read-at-most.js'
+import { errorCode } from '../errors.js'
 import { type DialTls, dial } from '../net/dial.js'
 import { systemTrust } from '../net/certificates/system-cas.js'
 import { bareHost, portOf } from './http-url.js'
@@ -42,8 +43,9 @@ export async function requestUrl(
     throw new Error('Invalid URL protocol: the URL must start with `http:` or `https:`.')
   // With a string, Node would encode the headers as UTF-8 a second time.
   const content = body === undefined ? undefined : Buffer.from(body)
-  // Node would omit the length for a GET with a body.
-  const headers = { host: url.host, ...options.headers, ...(content && { 'content-length': content.length }) }
+  // Node would omit the length for a GET with a body. A request must not have both a length and a transfer encoding.
+  const { 'transfer-encoding': _encoding, ...given } = options.headers
+  const headers = { host: url.host, ...given, ...(content && { 'content-length': content.length }) }
   const secure = url.protocol === 'https:' ? tlsOptions(tls, String(headers.host)) : undefined
   const target = { host: bareHost(url), port: portOf({ url }), tls: secure, timeoutMs: connectTimeoutMs }
   const sent = dialRequest(target, { ...options, headers, path: url.pathname + url.search }, dialInTime(target))
@@ -52,7 +54,13 @@ export async function requestUrl(
     return {
       status: response.statusCode ?? 0,
       headers: mapValues(response.headersDistinct, values => (values?.length === 1 ? values[0] : values)),
-      body: await readAtMost(response, maxBytes),
+      body: await readAtMost(response, maxBytes).catch((cause: unknown) => {
+        // Node's message is only "aborted".
+        if (errorCode(cause) !== 'ECONNRESET') throw cause
+        throw Object.assign(new Error('the connection closed before the response ended', { cause }), {
+          code: 'ECONNRESET',
+        })
+      }),
     }
   } catch (error) {
     options.signal.throwIfAborted()

@@ -132,6 +132,17 @@ void t.test('an HTTP watch handler sends no credentials or data to another origi
   )
 })
 
+void t.test('an HTTP watch handler frames its body itself, and reports a response that is cut off', async t => {
+  const { url, seen } = await listener(t, (_request, response) => {
+    response.writeHead(200, { 'Content-Length': 10 }).write('12345', () => response.destroy())
+  })
+  await t.rejects(call({ path: url, header: { 'Transfer-Encoding': ['chunked'] } }), /closed before the response ended/)
+  t.strictSame(
+    seen.map(request => [values(request, 'transfer-encoding'), request.body]),
+    [[[], '{"a":1}']],
+  )
+})
+
 void t.test('a watch script gets JSON on stdin and CONSUL_INDEX, and a non-zero exit is an error', async t => {
   const run = (...args: string[]): Promise<string> =>
     runHandler({ type: 'script', args }, ['ä', null], '42', new AbortController().signal)
