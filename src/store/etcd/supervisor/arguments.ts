@@ -48,8 +48,8 @@ export const maxRequestBytes = 10 * 1024 * 1024 - 4096
 const noGatewayFlag = '--enable-grpc-gateway=false'
 
 /**
- * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
- * metrics. `previousUrls` are this member's previous peer URLs, which others may still dial.
+ * Returns the flags for every etcd start. All other flags have etcd's defaults; only the peer port uses TCP.
+ * `previousUrls` are this member's previous peer URLs, which others may still dial.
  */
 export function baseArguments(
   options: EtcdProcessOptions,
