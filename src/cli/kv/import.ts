@@ -2,7 +2,7 @@ import { readUint64 } from '../../lib/data/big-numbers.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue, stringFlag } from '../../lib/process/flags.js'
 import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
-import { printable } from '../../lib/text/printable.js'
+import { isAllowedInPath, printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { tryReadOrigins } from '../../api-client/origins.js'
@@ -22,7 +22,7 @@ interface ExportedKey {
 export const command: CliCommand = {
   usage: 'kv import [options] DATA',
   description:
-    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written. Keys that the servers declare are skipped, which is an error if they differ. It prints each key that it has written, and stops at the first key that fails.',
+    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written. Keys that the servers declare are skipped, which is an error if they differ. It prints each key that it has written, and stops at the first key that fails. If a response is lost, it also lists the keys that may have been written.',
   examples: [
     ['muster kv import @backup.json', 'from a file'],
     ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
@@ -64,7 +64,9 @@ export const command: CliCommand = {
         code = 1
       }
     }
-    for (const batch of batchesOf(writes)) await importBatch(client, batch, io)
+    // The first key goes alone, so that a wrong address or datacenter puts no other key in doubt.
+    for (const part of [writes.slice(0, 1), writes.slice(1)])
+      for (const batch of batchesOf(part)) await importBatch(client, batch, io)
     return code
   },
 }
@@ -72,20 +74,23 @@ export const command: CliCommand = {
 /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; the preceding keys remain written */
 async function importBatch(client: ApiClient, batch: readonly KeyWrite[], io: Io): Promise<void> {
   const lines = (label: string): string => batch.map(({ key }) => `${label}: ${printable(key)}\n`).join('')
+  const importEach = async (): Promise<void> => {
+    for (const write of batch) await importBatch(client, [write], io)
+  }
+  // A transaction accepts keys that no path may name, which `kv get` and `kv delete` could not reach.
+  if (batch.length > 1 && !batch.every(({ key }) => isAllowedInPath(key))) return importEach()
   try {
-    await writeBatch(client, batch)
+    await writeBatch(client, batch, io.interrupted)
     io.out(lines('Imported'))
   } catch (cause) {
     if (!(cause instanceof MusterError)) throw cause
-    if (mayHaveApplied(cause)) io.err(lines('May have been imported'))
-    else if (batch.length > 1) {
-      // Single writes find the key that caused the rejection, and fit a limit that is lower than the default.
-      for (const write of batch) await importBatch(client, [write], io)
-      return
-    }
+    // Single writes find the key that caused a rejection, and fit a limit that is lower than the default.
+    if (batch.length > 1 && !mayHaveApplied(cause)) return importEach()
+    if (batch.length > 1 || io.interrupted.aborted) io.err(lines('May have been imported'))
+    if (io.interrupted.aborted) throw new MusterError('CLI_INTERRUPTED', 'the import was interrupted')
     throw new MusterError(cause.code, `Failed writing data for key ${batch[0]?.key}: ${cause.message}`, {
       cause,
-      ...(cause.hint !== undefined && { hint: cause.hint }),
+      hint: cause.hint,
     })
   }
 }

@@ -67,15 +67,15 @@ export async function writeChanges(client: ApiClient, changes: readonly KeyWrite
 }
 
 /** Applies all writes of a batch, or none. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
-export async function writeBatch(client: ApiClient, batch: readonly KeyWrite[]): Promise<void> {
+export async function writeBatch(client: ApiClient, batch: readonly KeyWrite[], signal?: AbortSignal): Promise<void> {
   const [first] = batch
   // Base64 makes a large value too large for a transaction.
   if (batch.length === 1 && first?.value !== undefined) {
     const query = { cas: first.index?.toString(), flags: String(first.flags) }
-    if (await kvWrite(client, 'PUT', first.key, query, first.value)) return
+    if (await kvWrite(client, 'PUT', first.key, query, first.value, signal)) return
     throw rejection(first, 'it was changed after it was read')
   }
-  const response = await client.request('PUT', '/v1/txn', {}, `[${batch.map(operationOf).join()}]`)
+  const response = await client.request('PUT', '/v1/txn', {}, `[${batch.map(operationOf).join()}]`, signal)
   if (response.status === 200) return
   const [{ OpIndex, What } = {}] = objectsOf(tryParseObject(response.body)?.Errors)
   const failed = batch[Number(OpIndex)]
