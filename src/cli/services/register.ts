@@ -1,4 +1,5 @@
 import { expandEnvFlag, type ServiceDefinition } from '../../config/index.js'
+import { chunks } from '../../lib/data/chunks.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
@@ -11,7 +12,7 @@ import { servicesInFiles, toApi } from './service-files.js'
 export const command: CliCommand = {
   usage: 'services register [options] [FILE...]',
   description:
-    'Registers services with the agent through its API, from files or from flags. They persist across agent restarts until they are deregistered.',
+    'Registers services with the agent through its API, from files or from flags. They persist across agent restarts until they are deregistered. It prints each service that it has registered. After a failure, it sends no further ones.',
   examples: [
     ['muster services register -name=web -port=80 -tag=v1', 'from flags'],
     ['muster services register web.json', 'from a file; the file itself is not watched'],
@@ -35,12 +36,30 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
     const bodies = flags.positional.length > 0 ? await fromFiles(flags, io) : [fromFlags(name, flags)]
     const client = await ApiClient.connect(flags, io)
-    for (const body of bodies) {
-      await client.put('/v1/agent/service/register', {}, body)
-      io.out(`Registered service: ${body.Name}\n`)
+    for (const batch of chunks(bodies, concurrency)) {
+      const results = await Promise.allSettled(batch.map(body => register(client, body, bodies.length > 1)))
+      io.out(results.map(one => (one.status === 'fulfilled' ? `Registered service: ${one.value}\n` : '')).join(''))
+      for (const one of results) if (one.status === 'rejected') throw one.reason
     }
     return 0
   },
+}
+
+/** The agent persists concurrent registrations with one flush. */
+const concurrency = 32
+
+/** Resolves to the service's name. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+async function register(client: ApiClient, body: { readonly Name: string }, isOneOfMany: boolean): Promise<string> {
+  try {
+    await client.put('/v1/agent/service/register', {}, body)
+    return body.Name
+  } catch (cause) {
+    if (!(cause instanceof MusterError) || !isOneOfMany) throw cause
+    throw new MusterError(cause.code, `cannot register the service ${body.Name}: ${cause.message}`, {
+      cause,
+      hint: cause.hint,
+    })
+  }
 }
 
 /** @throws MusterError USAGE if a flag describes another service than the files do */

@@ -16,11 +16,11 @@ export function servicesInFiles(flags: ParsedFlags, io: Io): Promise<readonly Se
   const { declared, diagnostics } = loadWithoutMemory({
     paths: paths.map(file => path.resolve(io.cwd, file)),
     ...expansionOf(flags, io),
-    flags: { values: new Map(), positional: [] },
+    // The agent decides whether scripts may run.
+    flags: { values: new Map([['enable-local-script-checks', ['true']]]), positional: [] },
     hostname: 'localhost',
   })
-  // Allow scripts here: the agent decides whether they may run.
-  const errors = diagnostics.filter(({ severity, code }) => severity === 'error' && code !== 'scripts-disabled')
+  const errors = diagnostics.filter(({ severity }) => severity === 'error')
   if (errors.length > 0)
     return Promise.reject(new MusterError('CLI_FILES', errors.map(withRootAdvice).map(diagnosticLine).join('\n')))
   if (declared.services.size === 0) {

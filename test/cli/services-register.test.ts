@@ -1,0 +1,23 @@
+import t from 'tap'
+import { startAgent } from '../support/agent-process.js'
+import { muster } from '../support/muster.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+
+t.test(
+  'services register prints exactly the services that it has registered, and names the one that fails',
+  async t => {
+    const agent = await startAgent(t, { dev: true })
+    const script = { args: ['true'], interval: '1m' }
+    const services = Array.from({ length: 100 }, (_, i) => ({
+      name: `s${100 + i}`,
+      ...(i === 40 && { check: script }),
+    }))
+    const directory = temporaryDirectory(t, { 'all.json': JSON.stringify({ services }) })
+    const { code, out, err } = await muster(['services', 'register', directory], { agent })
+    t.equal(code, 1)
+    t.match(err, /^Error: cannot register the service s140: .*Scripts are disabled/)
+    const registered = Object.keys((await (await agent.api('/v1/agent/services')).json()) as object).sort()
+    t.equal(out, registered.map(name => `Registered service: ${name}\n`).join(''))
+    t.ok(registered.includes('s139') && !registered.includes('s199'))
+  },
+)
