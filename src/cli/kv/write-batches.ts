@@ -48,8 +48,7 @@ export function* batchesOf(writes: readonly KeyWrite[]): Generator<readonly KeyW
 }
 
 /** Whether a request that failed with this error may have been applied nevertheless. */
-export const mayHaveApplied = (error: MusterError): boolean =>
-  (error.status ?? 500) >= 500 && !isNotListening(error.cause)
+export const mayHaveApplied = (error: MusterError): boolean => error.status >= 500 && !isNotListening(error.cause)
 
 /** Applies changes with check-and-set, and stops at the first request that fails. */
 export async function writeChanges(client: ApiClient, changes: readonly KeyWrite[]): Promise<SyncProgress> {
