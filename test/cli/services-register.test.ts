@@ -21,3 +21,14 @@ t.test(
     t.ok(registered.includes('s139') && !registered.includes('s199'))
   },
 )
+
+t.test('services register works with an agent that allows few connections', async t => {
+  const services = Array.from({ length: 100 }, (_, i) => ({ name: `s${100 + i}` }))
+  const directory = temporaryDirectory(t, { 'all.json': JSON.stringify({ services }) })
+  for (const limit of [2, 10]) {
+    const conf = { 'limits.json': JSON.stringify({ limits: { http_max_conns_per_client: limit } }) }
+    const agent = await startAgent(t, { conf })
+    const out = services.map(({ name }) => `Registered service: ${name}\n`).join('')
+    t.strictSame(await muster(['services', 'register', directory], { agent }), { code: 0, out, err: '' })
+  }
+})

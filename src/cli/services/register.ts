@@ -36,8 +36,12 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
     const bodies = flags.positional.length > 0 ? await fromFiles(flags, io) : [fromFlags(name, flags)]
     const client = await ApiClient.connect(flags, io)
+    const send = (body: (typeof bodies)[number]): Promise<string> => register(client, body, bodies.length > 1)
     for (const batch of chunks(bodies, concurrency)) {
-      const results = await Promise.allSettled(batch.map(body => register(client, body, bodies.length > 1)))
+      const results = await Promise.allSettled(batch.map(send))
+      // The agent may allow fewer connections than a batch needs. It has not applied what it rejected with 429.
+      for (const [at, body] of batch.entries())
+        if (isOverLimit(results[at])) [results[at]] = await Promise.allSettled([send(body)])
       io.out(results.map(one => (one.status === 'fulfilled' ? `Registered service: ${one.value}\n` : '')).join(''))
       for (const one of results) if (one.status === 'rejected') throw one.reason
     }
@@ -47,6 +51,9 @@ export const command: CliCommand = {
 
 /** The agent persists concurrent registrations with one flush. */
 const concurrency = 32
+
+const isOverLimit = (result: PromiseSettledResult<string> | undefined): boolean =>
+  result?.status === 'rejected' && result.reason instanceof MusterError && result.reason.status === 429
 
 /** Resolves to the service's name. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
 async function register(client: ApiClient, body: { readonly Name: string }, isOneOfMany: boolean): Promise<string> {
@@ -58,6 +65,7 @@ async function register(client: ApiClient, body: { readonly Name: string }, isOn
     throw new MusterError(cause.code, `cannot register the service ${body.Name}: ${cause.message}`, {
       cause,
       hint: cause.hint,
+      status: cause.status,
     })
   }
 }
