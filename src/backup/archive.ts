@@ -64,7 +64,8 @@ export async function readArchive(source: ArchiveSource, options: ArchiveReadOpt
   const consulRecords: ConsulRecord[] = []
   const meta = await scanArchive(source, options, {
     muster: record => {
-      musterRecords.push(record)
+      // A stored view would keep its whole buffer in memory.
+      musterRecords.push({ ...record, value: Buffer.from(record.value) })
     },
     consul: record => {
       consulRecords.push(record)

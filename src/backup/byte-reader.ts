@@ -39,7 +39,6 @@ export class ByteReader {
       remaining -= part.length
       parts.push(part)
     }
-    // Always copy: a view would keep the whole chunk in memory.
     const bytes = Buffer.concat(parts, count)
     this.hash?.update(bytes)
     return bytes

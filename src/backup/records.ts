@@ -54,7 +54,7 @@ function packChunk(records: readonly SnapshotRecord[], size: number): Buffer {
 /** Maximum key and value size; far above what any store accepts in one write. */
 const maxBytes = { key: 64 * 1024, value: 16 * 1024 * 1024 }
 
-/** Record callbacks, by the program that wrote the snapshot. */
+/** Record callbacks, by the program that wrote the snapshot. A value is a view of a larger buffer. */
 export interface RecordReader {
   readonly muster: (record: SnapshotRecord) => void
   readonly consul: (record: ConsulRecord) => void
@@ -70,25 +70,34 @@ export async function readRecords(bytes: ByteReader, size: number, on: RecordRea
   else await readConsulState(start, bytes, size - start.length, on.consul)
 }
 
+const readAheadBytes = 64 * 1024
+
 async function readMusterState(bytes: ByteReader, size: number, on: RecordReader['muster']): Promise<void> {
   let remaining = size
-  const read = (count: number): Promise<Buffer> => {
+  let buffered = Buffer.alloc(0)
+  let at = 0
+  const readMore = async (missing: number): Promise<void> => {
+    if (missing > remaining) throw new Error('unexpected EOF')
+    const count = Math.min(remaining, Math.max(missing, readAheadBytes))
+    buffered = Buffer.concat([buffered.subarray(at), await bytes.read(count)])
     remaining -= count
-    if (remaining < 0) throw new Error('unexpected EOF')
-    return bytes.read(count)
+    at = 0
   }
-  while (remaining > 0) {
-    const header = await read(headerBytes)
-    const keyLength = header.readUInt32BE(0)
-    const valueLength = header.readUInt32BE(4)
+  while (at < buffered.length || remaining > 0) {
+    if (at + headerBytes > buffered.length) await readMore(at + headerBytes - buffered.length)
+    const keyLength = buffered.readUInt32BE(at)
+    const valueLength = buffered.readUInt32BE(at + 4)
     if (keyLength === 0) throw new Error('a record has no key')
     if (keyLength > maxBytes.key || valueLength > maxBytes.value) throw new Error('a record is too large')
-    const key = (await read(keyLength)).toString()
+    const length = headerBytes + keyLength + valueLength
+    if (at + length > buffered.length) await readMore(at + length - buffered.length)
+    const valueAt = at + headerBytes + keyLength
     on({
-      key,
-      value: await read(valueLength),
-      created: Number(header.readBigUInt64BE(8)),
-      modified: Number(header.readBigUInt64BE(16)),
+      key: buffered.toString('utf8', at + headerBytes, valueAt),
+      value: buffered.subarray(valueAt, at + length),
+      created: Number(buffered.readBigUInt64BE(at + 8)),
+      modified: Number(buffered.readBigUInt64BE(at + 16)),
     })
+    at += length
   }
 }
