@@ -31,8 +31,8 @@ export async function kvPairs(client: AgentClient, key: string, query: ApiQuery)
   return (await kvQuery(client, key, query)).pairs
 }
 
-export interface KvListing {
-  readonly pairs: readonly KvPair[]
+export interface KvListing<Pair = KvPair> {
+  readonly pairs: readonly Pair[]
   /** For a blocking query. */
   readonly index: string
   /** Whether the agent reports that ACLs hide entries. */
@@ -51,26 +51,38 @@ export async function kvQuery(
   query: ApiQuery,
   signal?: AbortSignal,
 ): Promise<KvListing> {
-  const response = await client.request('GET', kvPath(key), query, undefined, signal)
-  const { status, body, headers } = response
-  const index = String(headers['x-consul-index'] ?? '')
-  const isFiltered = 'x-consul-results-filtered-by-acls' in headers
-  const hidden = whyHidden(response)
-  if (status === 404) return { pairs: [], index, isFiltered, hidden }
-  if (status !== 200) throw unexpected(response)
+  const listing = await kvRows(client, key, query, signal)
   return {
-    index,
-    isFiltered,
-    hidden,
-    pairs: (parseExactly(body) as readonly KvEntryJson[]).map(row => ({
+    ...listing,
+    pairs: listing.pairs.map(row => ({
       key: row.Key,
       value: Buffer.from(row.Value ?? '', 'base64'),
-      flags: readUint64(row.Flags) ?? 0n,
+      flags: flagsOf(row),
       lockIndex: row.LockIndex,
       session: row.Session ?? '',
       createIndex: row.CreateIndex,
       modifyIndex: row.ModifyIndex,
     })),
+  }
+}
+
+export const flagsOf = (row: KvEntryJson): bigint => readUint64(row.Flags) ?? 0n
+
+/** Like {@link kvQuery}, without decoding the entries. */
+export async function kvRows(
+  client: AgentClient,
+  key: string,
+  query: ApiQuery,
+  signal?: AbortSignal,
+): Promise<KvListing<KvEntryJson>> {
+  const response = await client.request('GET', kvPath(key), query, undefined, signal)
+  const { status, body, headers } = response
+  if (status !== 200 && status !== 404) throw unexpected(response)
+  return {
+    pairs: status === 404 ? [] : (parseExactly(body) as readonly KvEntryJson[]),
+    index: String(headers['x-consul-index'] ?? ''),
+    isFiltered: 'x-consul-results-filtered-by-acls' in headers,
+    hidden: whyHidden(response),
   }
 }
 

@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
-import { isWholeStore, keyArgument, kvQuery } from '../../api-client/kv.js'
+import { flagsOf, isWholeStore, keyArgument, kvRows } from '../../api-client/kv.js'
 
 export const command: CliCommand = {
   usage: 'kv export [options] [PREFIX]',
@@ -24,11 +24,11 @@ export const command: CliCommand = {
     }
     const client = await ApiClient.connect(flags, io)
     const prefix = keyArgument(flags.positional[0])
-    const { pairs, hidden, isFiltered } = await kvQuery(client, prefix, { recurse: '' })
+    const { pairs, hidden, isFiltered } = await kvRows(client, prefix, { recurse: '' })
     // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
-      ({ key, flags: number, value }) =>
-        `\t{\n\t\t"key": ${JSON.stringify(key)},\n\t\t"flags": ${number},\n\t\t"value": "${value.toString('base64')}"\n\t}`,
+      row =>
+        `\t{\n\t\t"key": ${JSON.stringify(row.Key)},\n\t\t"flags": ${flagsOf(row)},\n\t\t"value": ${JSON.stringify(row.Value ?? '')}\n\t}`,
     )
     io.out(entries.length === 0 ? '[]\n' : `[\n${entries.join(',\n')}\n]\n`)
     if (hidden === undefined) return 0

@@ -16,6 +16,7 @@ const escapeChar = (char: string): string =>
 /** Escapes control characters, so that untrusted input cannot forge log lines or control a terminal. */
 export const printable = (text: string): string => text.replace(unprintable, escapeChar)
 
+const unprintableInLines = new RegExp(`[${unprintable.source}--[\\n\\t]]`, 'gv')
+
 /** Like {@link printable}, but preserves newlines and tabs. */
-export const printableLines = (text: string): string =>
-  text.replace(unprintable, char => (char === '\n' || char === '\t' ? char : escapeChar(char)))
+export const printableLines = (text: string): string => text.replace(unprintableInLines, escapeChar)
