@@ -30,12 +30,17 @@ const compact = entryPoints =>
     logLevel: 'warning',
   })
 
-/** Opening a file costs more than parsing a small helper, so the helpers that many commands use share one chunk. */
-const commonChunk = {
-  name: 'common',
-  test: /src.(lib.(text|data|async|time|syntax|errors)|cli.output)/,
-  minShareCount: 8,
-}
+/**
+ * Opening a file costs more than parsing a small helper, so two chunks combine what most commands use. Each has the
+ * matching files and their imports, except those that the other one has already.
+ */
+const sharedChunks = [
+  { name: 'main', test: /src.main\.ts$/ },
+  {
+    name: 'client',
+    test: /src.(cli.api.client|cli.output.(format|table|report-empty)|api-client.(kv|hidden-results))\.ts$/,
+  },
+]
 
 /** Writes dist/: the entry point, and chunks that each command loads as it needs them. */
 export async function bundleProgram() {
@@ -53,7 +58,7 @@ export async function bundleProgram() {
       // Node.js loads CommonJS faster, and an `import` of a built-in module would load all of its lazy exports.
       format: 'cjs',
       strict: true,
-      codeSplitting: { groups: [commonChunk] },
+      codeSplitting: { groups: sharedChunks },
       dynamicImportInCjs: false,
       sourcemap: true,
       sourcemapExcludeSources: true,

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import path from 'node:path'
@@ -38,7 +37,7 @@ export async function findLocalCredential(
   target: Target,
   get: (path: string) => Promise<IncomingMessage>,
 ): Promise<LocalCredential | 'unreadable' | undefined> {
-  const nonce = randomUUID()
+  const nonce = process.getBuiltinModule('node:crypto').randomUUID()
   const response = await get(`${localCredentialRoute}?nonce=${nonce}`)
   const connection = target.kind === 'unix' ? canonicalPath(target.path) : localConnectionName(response.socket)
   const host = peerAddress(response.socket) ?? ''

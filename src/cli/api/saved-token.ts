@@ -2,12 +2,10 @@
  * `muster init` saves the management token for the user who runs it. It is not in a settings file, whose token goes to
  * any address: the CLI sends it only to the same agent, which its local credential identifies.
  */
-import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { unlessThrows } from '../../lib/errors.js'
-import { replaceSecretFile } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { userSettingsDirectory } from '../../lib/process/cli-settings-files.js'
@@ -44,6 +42,7 @@ export class SavedTokens {
   async write(agent: LocalCredential, token: string): Promise<string> {
     const file = this.#fileOf(agent)
     fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    const { replaceSecretFile } = await import('../../lib/fs/durable-files.js')
     await replaceSecretFile(file, `${token}\n`)
     return file
   }
@@ -51,7 +50,8 @@ export class SavedTokens {
   /** Includes the node ID, because an agent whose directory was wiped may be in another cluster. */
   #fileOf({ file }: LocalCredential): string {
     const agent = JSON.stringify([file, readNodeId(path.dirname(file))])
-    return path.join(this.#directory, `${createHash('sha256').update(agent).digest('hex').slice(0, 16)}.token`)
+    const digest = process.getBuiltinModule('node:crypto').hash('sha256', agent)
+    return path.join(this.#directory, `${digest.slice(0, 16)}.token`)
   }
 }
 

@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises'
+import fs from 'node:fs'
 import path from 'node:path'
-import { buffer } from 'node:stream/consumers'
+import { readAtMost } from '../../lib/data/read-at-most.js'
 import { decodeBase64 } from '../../lib/text/base64.js'
 import { decodeText } from '../../lib/text/decode-text.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
@@ -11,11 +11,11 @@ import type { Io } from '../output/io.js'
  * @throws MusterError CLI_DATA
  */
 export async function readData(argument: string, io: Io): Promise<Buffer> {
-  if (argument === '-') return buffer(io.stdin)
+  if (argument === '-') return readAtMost(io.stdin, Infinity)
   if (!argument.startsWith('@')) return Buffer.from(argument)
   const file = path.resolve(io.cwd, argument.slice(1))
   try {
-    return await readFile(file)
+    return await fs.promises.readFile(file)
   } catch (cause) {
     throw new MusterError('CLI_DATA', `the data in ${file} cannot be read: ${errorMessage(cause)}`, { cause })
   }

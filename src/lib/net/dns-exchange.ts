@@ -1,4 +1,3 @@
-import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import { timerDelay } from '../async/clock.js'
 import type { AbortSignalLike } from '../async/light-signal.js'
@@ -56,7 +55,10 @@ function send(sendQuery: SendQuery, query: Exchange): Promise<Buffer | string> {
 }
 
 const queryUdp: SendQuery = ({ server: { host, port }, request, isReply }, done) => {
-  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4').unref()
+  const socket = process
+    .getBuiltinModule('node:dgram')
+    .createSocket(isIPv6(host) ? 'udp6' : 'udp4')
+    .unref()
   let isClosed = false
   socket.on('error', done)
   socket.on('message', reply => {

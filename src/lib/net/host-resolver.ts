@@ -1,6 +1,5 @@
 import type { LookupAddress } from 'node:dns'
-import { lookup, Resolver } from 'node:dns/promises'
-import { readFile } from 'node:fs/promises'
+import fs from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -44,7 +43,10 @@ const loopback: readonly LookupAddress[] = [
 /** Left to the system: international names, and short forms of addresses such as `127.1`. */
 const unusualName = /[^\w.-]|^[\d.]+$|^0x[\da-f]+$/i
 
-const systemLookup: ResolveHost = (host, { family = 0 } = {}) => lookup(host, { all: true, family })
+/** Loaded on first use, because most commands connect to an address. */
+const systemDns = () => process.getBuiltinModule('node:dns/promises')
+
+const systemLookup: ResolveHost = (host, { family = 0 } = {}) => systemDns().lookup(host, { all: true, family })
 
 /**
  * Resolves host names like the system resolver, but without blocking the thread pool. Each getaddrinfo call occupies
@@ -129,7 +131,7 @@ function configReader({ hosts: hostsFile, nameServers }: ResolverFiles): () => P
   const readHosts = fileReader(hostsFile, parseHosts)
   if (nameServers === undefined) {
     // These serve only SRV queries, which getaddrinfo cannot send.
-    const servers = () => serversIn(`nameserver ${new Resolver().getServers().join('\nnameserver ')}`)
+    const servers = () => serversIn(`nameserver ${new (systemDns().Resolver)().getServers().join('\nnameserver ')}`)
     return async () => ({ sources: ['files', 'other'], hosts: await readHosts(), servers })
   }
   const readSources = fileReader(join(dirname(nameServers), 'nsswitch.conf'), parseNsswitch)
@@ -144,9 +146,9 @@ function configReader({ hosts: hostsFile, nameServers }: ResolverFiles): () => P
 function fileReader<Parsed>(file: string, parse: (text: string) => Parsed): () => Promise<Parsed> {
   let last: { readonly text: string; readonly parsed: Parsed } | undefined
   return async () => {
-    const text = await readFile(file, 'utf8').catch((error: unknown) =>
-      errorCode(error) === 'ENOENT' ? '' : (last?.text ?? ''),
-    )
+    const text = await fs.promises
+      .readFile(file, 'utf8')
+      .catch((error: unknown) => (errorCode(error) === 'ENOENT' ? '' : (last?.text ?? '')))
     if (last?.text !== text) last = { text, parsed: parse(text) }
     return last.parsed
   }

@@ -1,5 +1,4 @@
 // Sends one DNS question to the name servers of resolv.conf.
-import { randomInt } from 'node:crypto'
 import packet, { type Answer, type DecodedPacket } from 'dns-packet'
 import { timerDelay } from '../async/clock.js'
 import { LightSignal, type AbortSignalLike } from '../async/light-signal.js'
@@ -171,7 +170,7 @@ class NameServer {
     timeoutMs: number,
     signal: AbortSignalLike | undefined,
   ): Promise<DecodedPacket | string> {
-    const id = randomInt(0x10000)
+    const id = process.getBuiltinModule('node:crypto').randomInt(0x10000)
     const additionals = usesEdns ? [{ type: 'OPT', name: '.', udpPayloadSize } as Answer] : []
     const request = packet.encode({ id, flags: packet.RECURSION_DESIRED, questions: [question], additionals })
     const isReply = (bytes: Buffer): boolean => {

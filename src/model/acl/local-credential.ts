@@ -3,7 +3,6 @@
  * its data directory at each start. The CLI asks the agent for the file's path, and sends the credential only after the
  * agent has proved that it knows it and that nothing relays the connection.
  */
-import { createHmac } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { isLoopback, peerAddress } from '../../lib/net/listen.js'
 
@@ -45,6 +44,8 @@ export function localConnectionName(socket: SocketEnds): string | undefined {
 
 /** @param connection the result of {@link localConnectionName}, or the real path of a Unix socket */
 export const localCredentialProof = (credential: string, nonce: string, connection: string): string =>
-  createHmac('sha256', credential)
+  process
+    .getBuiltinModule('node:crypto')
+    .createHmac('sha256', credential)
     .update(JSON.stringify([nonce, connection]))
     .digest('hex')
