@@ -1,24 +1,31 @@
 #!/usr/bin/env node
 // The entry point, built into dist/muster.js.
+import { statSync } from 'node:fs'
 import module from 'node:module'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+
+const isAgent = process.argv[2] === 'agent'
 
 // Without a listener, SIGUSR1 opens Node's debugger to all users of the machine.
 process.on('SIGUSR1', () => undefined)
 
 // SIGHUP must not end an agent that is starting or restarting. No edit is lost, because the agent adds the listener
 // that reloads before it reads its files. The variable stands for nohup: see lib/process/hangup.ts.
-if (process.argv[2] === 'agent' || process.env.MUSTER_IGNORE_SIGHUP === '1') process.on('SIGHUP', () => undefined)
+if (isAgent || process.env.MUSTER_IGNORE_SIGHUP === '1') process.on('SIGHUP', () => undefined)
 
 // A small stored value retains the whole pool that it was allocated from, and Node.js 26 has pools of 64 KiB.
 Buffer.poolSize = 8 * 1024
 
 /** Available from Node.js 22.1. */
-const { enableCompileCache } = module as { enableCompileCache?: (directory: string) => unknown }
+const { enableCompileCache } = module as { enableCompileCache?: (options: string | object) => unknown }
 
-// The cache is executable code, so it lives next to the program instead of in the shared temporary directory. Node.js
-// runs without it if the directory is not writable.
-enableCompileCache?.(fileURLToPath(new URL('compiled', import.meta.url)))
+// The cache is executable code, so it lives next to the program instead of in the shared temporary directory. All users
+// read a portable cache, which the program's owner writes. An agent does not, because it would retain it in memory.
+const directory = fileURLToPath(new URL('compiled', import.meta.url))
+const readOnly = statSync(dirname(directory)).uid !== (process.geteuid?.() ?? 0)
+const takesOptions = Number.parseInt(process.versions.node) >= 26
+enableCompileCache?.(takesOptions ? { directory, readOnly, portable: !isAgent } : directory)
 
 // The signal may have arrived while Node.js was starting.
 if (process.features.inspector && ![process.env.NODE_OPTIONS, ...process.execArgv].join().includes('--inspect')) {

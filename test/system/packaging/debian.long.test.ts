@@ -46,6 +46,9 @@ async function unreadableFiles(t: Test, machine: Machine): Promise<void> {
 }
 
 async function commands(t: Test, machine: Machine): Promise<void> {
+  const { err } = await machine.sh('runuser -u nobody -- env NODE_DEBUG_NATIVE=COMPILE_CACHE muster kv get -h')
+  t.match(err, /chunks\/client-\S+ was accepted/, 'every user reads the compile cache')
+
   const check = { name: 'streams', args: ['sh', '-c', 'echo fine > /dev/stderr'], interval: '1s' }
   machine.write('/etc/muster/streams.json', JSON.stringify({ enable_local_script_checks: true, check }))
   await machine.get('systemctl restart muster && muster ready -wait=60s')

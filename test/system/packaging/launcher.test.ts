@@ -9,8 +9,8 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const flags = launchArguments(program).slice(0, -1)
 
-/** Runs the launcher on a program that prints Node's flags, its own arguments and what children would inherit. */
-async function launch(t: Test, NODE_OPTIONS: string): Promise<unknown> {
+/** Installs the launcher with a program that prints Node's flags, its own arguments and what children would inherit. */
+function install(t: Test): string {
   const tree = temporaryDirectory(t)
   const lib = path.join(tree, 'lib/muster')
   fs.cpSync('packaging/bin', path.join(tree, 'bin'), { recursive: true })
@@ -20,17 +20,61 @@ async function launch(t: Test, NODE_OPTIONS: string): Promise<unknown> {
     path.join(lib, 'dist/muster.js'),
     'console.log(JSON.stringify([process.execArgv, process.argv.slice(2), process.env.NODE_OPTIONS]))',
   )
-  const { out } = await run(path.join(tree, 'bin/muster'), ['a b', ''], { env: { ...process.env, NODE_OPTIONS } })
-  return JSON.parse(out)
+  return path.join(tree, 'bin/muster')
 }
 
+const launch = async (launcher: string, args: string[], NODE_OPTIONS = ''): Promise<unknown> =>
+  JSON.parse((await run(launcher, args, { env: { ...process.env, NODE_OPTIONS } })).out)
+
 t.test('the launcher passes its flags to Node.js, and not to child processes', async t => {
+  const launcher = install(t)
   t.ok(flags.length > 0)
-  t.strictSame(await launch(t, ''), [flags, ['a b', ''], ''])
+  for (const service of ['agent', 'template']) t.strictSame(await launch(launcher, [service]), [flags, [service], ''])
+  t.strictSame(await launch(launcher, ['a b', '']), [[...flags, '--min-semi-space-size=8'], ['a b', ''], ''])
 })
 
 t.test("NODE_OPTIONS replaces the launcher's flags", async t => {
-  t.strictSame(await launch(t, '--max-semi-space-size=32'), [[], ['a b', ''], '--max-semi-space-size=32'])
+  const options = '--max-semi-space-size=32'
+  t.strictSame(await launch(install(t), ['kv'], options), [[], ['kv'], options])
+})
+
+t.test('the launcher finds its own program through links and relative paths', async t => {
+  const launcher = install(t)
+  const besideOther = install(t)
+  fs.writeFileSync(path.resolve(besideOther, '../../lib/muster/dist/muster.js'), 'console.log(0)')
+  fs.rmSync(besideOther)
+  fs.symlinkSync(launcher, besideOther)
+  const linkedBin = path.join(temporaryDirectory(t), 'bin')
+  fs.symlinkSync(path.dirname(launcher), linkedBin)
+  const expected = [flags, ['agent'], '']
+  for (const one of [besideOther, `${linkedBin}/muster`, path.relative('.', launcher)])
+    t.strictSame(await launch(one, ['agent']), expected, one)
+  t.strictSame(await launch('sh', ['-c', 'cd "$0" && ./muster agent', path.dirname(launcher)]), expected)
+})
+
+t.test('a small command loads few files, and no large module of Node.js but HTTP', async t => {
+  const cwd = temporaryDirectory(t, {
+    'loaded.cjs': `const names = []
+      const { prototype } = require('node:module')
+      const { require: load } = prototype
+      prototype.require = function (name) { return names.push(name), load.call(this, name) }
+      process.on('exit', () => console.log(JSON.stringify([...new Set(names)])))`,
+  })
+  for (const command of ['kv get a', 'kv put a b', 'members']) {
+    const env = { HOME: cwd, MUSTER_HTTP_ADDR: `unix://${cwd}/none` }
+    const { out, err } = await run(process.execPath, ['-r', './loaded.cjs', program, ...command.split(' ')], {
+      cwd,
+      env,
+    })
+    const names = JSON.parse(out) as string[]
+    t.match(err, 'no agent answers')
+    t.strictSame(
+      names.filter(name => /^node:(crypto|dgram|dns|fs\/|tls|zlib)/.test(name)),
+      [],
+      command,
+    )
+    t.ok(names.filter(name => name.startsWith('.')).length <= 15, names.join(' '))
+  }
 })
 
 t.test('the launchers pass on whether SIGHUP is ignored', async t => {
