@@ -38,6 +38,12 @@ const services = (count: number): Promise<void> =>
         if (round > 0) await timeAgainst(side, 'services deregister', ...files)
         return timeAgainst(side, 'services register', ...files)
       }
-      await compareTimes(`services register, ${count.toLocaleString('en')} files`, sides, register, undefined, rounds)
+      const deregister = async (side: FileServer, round: number): Promise<number> => {
+        if (round > 0) await timeAgainst(side, 'services register', ...files)
+        return timeAgainst(side, 'services deregister', ...files)
+      }
+      const size = `${count.toLocaleString('en')} files`
+      await compareTimes(`services register, ${size}`, sides, register, undefined, rounds)
+      await compareTimes(`services deregister, ${size}`, sides, deregister, undefined, rounds)
     }),
   )

@@ -2,14 +2,14 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { program } from '../test/support/agent-process.js'
 import { compareTimes } from './support/compare.js'
-import { commandOf, isMuster, timeCommand } from './support/launch.js'
+import { executableOf, isMuster, timeCommand } from './support/launch.js'
 import { options } from './support/options.js'
 import { declaration, withFileServers, withServiceFiles, timeAgainst } from './support/service-files.js'
 
 const bareNode = (): Promise<number> => timeCommand([options.commandNode, '-e', '0'])
 
 const timeProgram = (executable: string, ...args: readonly string[]): Promise<number> =>
-  timeCommand([...commandOf(executable, options.commandNode), ...args])
+  timeCommand([executableOf(executable, options.commandNode), ...args])
 
 /** Measures the commands that a deployment runs, from their start to their exit. */
 export async function run(): Promise<void> {

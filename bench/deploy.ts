@@ -9,7 +9,7 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Manifest } from '../src/model/manifest.js'
 import { program } from '../test/support/agent-process.js'
-import { commandOf, timeCommand } from './support/launch.js'
+import { executableOf, timeCommand } from './support/launch.js'
 import { options } from './support/options.js'
 import { quantiles, row } from './support/row.js'
 import { declaration } from './support/service-files.js'
@@ -57,7 +57,7 @@ async function timeDryRun(hosts: readonly string[], files: Files): Promise<numbe
     const flags = ['-dry-run', `-http-addr=127.0.0.1:${(server.address() as AddressInfo).port}`]
     const times: number[] = []
     while (times.length < rounds)
-      times.push(await timeCommand([...commandOf(program, options.commandNode), 'deploy', ...flags], repository))
+      times.push(await timeCommand([executableOf(program, options.commandNode), 'deploy', ...flags], repository))
     return quantiles(times).median
   } finally {
     server.close()

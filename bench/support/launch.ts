@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process'
+import { hash } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 
-/** Returns the flags for Node.js in the text of a launcher. */
-export const flagsIn = (launcher: string): readonly string[] => launcher.match(/--[a-z][\w=-]*/g) ?? []
+/** Returns the limits that a launcher, given as text, sets for the Node.js of an agent. */
+export const flagsIn = (launcher: string): readonly string[] => launcher.match(/--max-[\w=-]*/g) ?? []
 
 /** Returns Node's arguments for the `dist/muster.js` of a checkout, with the flags of that checkout's launcher. */
 export function launchArguments(program: string): readonly string[] {
@@ -15,9 +16,23 @@ export function launchArguments(program: string): readonly string[] {
 
 export const isMuster = (program: string): boolean => program.endsWith('.js')
 
-/** Returns the command for a Consul binary or a build of muster. */
-export const commandOf = (program: string, node = process.execPath): readonly [string, ...string[]] =>
-  isMuster(program) ? [node, ...launchArguments(program)] : [program]
+/** Returns the command for an agent of a Consul binary or a build of muster. */
+export const commandOf = (program: string): readonly [string, ...string[]] =>
+  isMuster(program) ? [process.execPath, ...launchArguments(program)] : [program]
+
+/** Returns a Consul binary, or the launcher of a checkout, which it installs as a package would in the build directory. */
+export function executableOf(program: string, node: string): string {
+  if (!isMuster(program)) return program
+  const checkout = path.resolve(program, '../..')
+  const tree = path.resolve('build/installed', hash('sha256', `${checkout} ${node}`))
+  if (!fs.existsSync(tree)) {
+    fs.cpSync(path.join(checkout, 'packaging/bin'), path.join(tree, 'bin'), { recursive: true })
+    fs.mkdirSync(path.join(tree, 'lib/muster'), { recursive: true })
+    fs.symlinkSync(node, path.join(tree, 'lib/muster/node'))
+    fs.symlinkSync(path.dirname(program), path.join(tree, 'lib/muster/dist'))
+  }
+  return path.join(tree, 'bin/muster')
+}
 
 /** Resolves with the ms that a command takes, and rejects if it fails. It runs outside the checkout. */
 export async function timeCommand(

@@ -3,7 +3,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { program } from '../../test/support/agent-process.js'
 import { deploy, type Deployment } from './deployment.js'
-import { commandOf, timeCommand } from './launch.js'
+import { executableOf, timeCommand } from './launch.js'
 import { options } from './options.js'
 import { timeUntil } from './until.js'
 
@@ -31,7 +31,7 @@ export interface FileServer extends Deployment {
 /** Resolves with the ms that a command of the server's own program takes, such as `kv get`. */
 export const timeAgainst = (side: FileServer, command: string, ...args: readonly string[]): Promise<number> =>
   timeCommand([
-    ...commandOf(side.program, options.commandNode),
+    executableOf(side.program, options.commandNode),
     ...command.split(' '),
     `-http-addr=${side.server.url}`,
     ...args,
