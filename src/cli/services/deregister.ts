@@ -1,4 +1,5 @@
 import { warningOf } from '../../api-client/response.js'
+import type { AgentResponse } from '../../api-client/types.js'
 import { expandEnvFlag } from '../../config/index.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { MusterError } from '../../lib/errors.js'
@@ -10,6 +11,7 @@ import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.j
 import { getList } from '../../api-client/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
+import { sendConcurrently } from './send-concurrently.js'
 import { servicesInFiles } from './service-files.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
@@ -58,7 +60,7 @@ async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['a
 export const command: CliCommand = {
   usage: 'services deregister [options] [FILE...]',
   description:
-    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent cannot be deregistered, unless reject_api_overrides is false; remove it from the file instead.',
+    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent cannot be deregistered, unless reject_api_overrides is false; remove it from the file instead. It prints each service that it has deregistered.',
   examples: [
     ['muster services deregister -id=web1', 'by ID'],
     ['muster services deregister -id=web1 -node=n2', 'if several nodes have a service with that ID'],
@@ -81,23 +83,26 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
     const localIds = new Set(Object.keys(services).map(localId => localId.toWellFormed()))
+    const node = flagValue(flags, 'node')
+    const isOnAgent = (one: string): boolean => localIds.has(one.toWellFormed())
+    const isDirect = (one: string): boolean => node === undefined && isOnAgent(one)
+    await sendConcurrently(
+      ids.filter(isDirect),
+      one => deregister(client, one, undefined),
+      (one, response) => report(io, one, response),
+    )
     let code = 0
-    for (const one of ids) {
-      const node = flagValue(flags, 'node')
-      const isOnAgent = localIds.has(one.toWellFormed())
-      const done =
-        node === undefined && isOnAgent
-          ? await deregister(client, io, one, undefined)
-          : await deregisterOnOwner(client, io, one, node, isOnAgent)
-      if (!done) code = 1
-    }
+    for (const one of ids)
+      if (!isDirect(one) && !(await deregisterOnOwner(client, io, one, node, isOnAgent(one)))) code = 1
     return code
   },
 }
 
 /** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
-async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined, note = ''): Promise<true> {
-  const response = await client.put(`/v1/agent/service/deregister/${pathSegment(id)}`, { node })
+const deregister = (client: ApiClient, id: string, node: string | undefined): Promise<AgentResponse> =>
+  client.put(`/v1/agent/service/deregister/${pathSegment(id)}`, { node })
+
+function report(io: Io, id: string, response: AgentResponse, note = ''): true {
   io.out(`Deregistered service: ${id}\n`)
   io.err(note)
   const warning = warningOf(response)
@@ -122,7 +127,7 @@ async function deregisterOnOwner(
   if (owner === undefined) {
     if (hidden !== undefined) io.err(`Warning: found no service "${id}", but ${hidden}\n`)
     // Deregistering twice succeeds, as in Consul. Without the node, the agent would deregister its own service.
-    await deregister(client, io, id, isOnAgent ? nodeName : undefined)
+    report(io, id, await deregister(client, id, isOnAgent ? nodeName : undefined))
     const absence = nodeName === undefined ? 'no node has a service' : `node ${nodeName} has no service`
     if (hidden === undefined) io.err(`  note: ${absence} "${id}"\n`)
     return true
@@ -133,7 +138,8 @@ async function deregisterOnOwner(
     )
     return false
   }
-  if (owner.agent === 'live') return deregister(client, io, id, owner.node, `  it belonged to node ${owner.node}\n`)
+  if (owner.agent === 'live')
+    return report(io, id, await deregister(client, id, owner.node), `  it belonged to node ${owner.node}\n`)
   if (owner.agent === 'failed') {
     io.err(
       `Error: service "${id}" belongs to node ${owner.node}, whose agent does not answer\n  "muster force-leave ${owner.node}" removes the node with all its services; they come back with its agent\n`,

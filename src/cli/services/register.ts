@@ -1,5 +1,4 @@
 import { expandEnvFlag, type ServiceDefinition } from '../../config/index.js'
-import { chunks } from '../../lib/data/chunks.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, stringFlag, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
@@ -7,6 +6,7 @@ import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.j
 import type { CliCommand } from '../command.js'
 import { pairs } from '../input/pairs.js'
 import type { Io } from '../output/io.js'
+import { sendConcurrently } from './send-concurrently.js'
 import { servicesInFiles, toApi } from './service-files.js'
 
 export const command: CliCommand = {
@@ -36,30 +36,21 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
     const bodies = flags.positional.length > 0 ? await fromFiles(flags, io) : [fromFlags(name, flags)]
     const client = await ApiClient.connect(flags, io)
-    const send = (body: (typeof bodies)[number]): Promise<string> => register(client, body, bodies.length > 1)
-    for (const batch of chunks(bodies, concurrency)) {
-      const results = await Promise.allSettled(batch.map(send))
-      // The agent may allow fewer connections than a batch needs. It has not applied what it rejected with 429.
-      for (const [at, body] of batch.entries())
-        if (isOverLimit(results[at])) [results[at]] = await Promise.allSettled([send(body)])
-      io.out(results.map(one => (one.status === 'fulfilled' ? `Registered service: ${one.value}\n` : '')).join(''))
-      for (const one of results) if (one.status === 'rejected') throw one.reason
-    }
+    await sendConcurrently(
+      bodies,
+      body => register(client, body, bodies.length > 1),
+      ({ Name }) => {
+        io.out(`Registered service: ${Name}\n`)
+      },
+    )
     return 0
   },
 }
 
-/** The agent persists concurrent registrations with one flush. */
-const concurrency = 32
-
-const isOverLimit = (result: PromiseSettledResult<string> | undefined): boolean =>
-  result?.status === 'rejected' && result.reason instanceof MusterError && result.reason.status === 429
-
-/** Resolves to the service's name. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
-async function register(client: ApiClient, body: { readonly Name: string }, isOneOfMany: boolean): Promise<string> {
+/** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+async function register(client: ApiClient, body: { readonly Name: string }, isOneOfMany: boolean): Promise<void> {
   try {
     await client.put('/v1/agent/service/register', {}, body)
-    return body.Name
   } catch (cause) {
     if (!(cause instanceof MusterError) || !isOneOfMany) throw cause
     throw new MusterError(cause.code, `cannot register the service ${body.Name}: ${cause.message}`, {
