@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
-import { yieldIfDue } from '../../../lib/async/in-slices.js'
+import { runInSlices, yieldIfDue, type Work } from '../../../lib/async/in-slices.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { isConfigFile, isNotTemporaryFile, revisionFileName, type ConfigSource } from '../../../config/index.js'
 import { ChangeDebouncer } from './change-debouncer.js'
@@ -44,6 +44,8 @@ export class ConfigWatcher {
   readonly #source: ConfigSource
   /** The config files that are symlinks, dangling or not. */
   readonly #links = new Set<string>()
+  /** The paths that have had an event since they were last compared. */
+  readonly #unchecked = new Set<string>()
   readonly #debouncer: ChangeDebouncer
   readonly #watches = new Map<string, DirectoryWatch>()
   /** Relevant names by real directory: symlinks on the path to a target or linked file, and target files. */
@@ -109,9 +111,24 @@ export class ConfigWatcher {
     const targets = this.#directories.get(directory) ?? []
     const isLinkEntry = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
     if (name !== undefined && (name === revisionFileName || this.#isConfigFile(name)))
-      for (const target of targets) this.#checkFile(join(target, name))
+      for (const target of targets) this.#checkInTurn(join(target, name))
     // inotify reports the directory's own name when it is deleted or moved.
     if (isLinkEntry || name === basename(directory)) this.#recheckSoon()
+  }
+
+  /** Node.js delivers all pending events in one turn of the event loop, and there may be thousands. */
+  #checkInTurn(path: string): void {
+    const isIdle = this.#unchecked.size === 0
+    this.#unchecked.add(path)
+    if (isIdle) void runInSlices(this.#checkUnchecked())
+  }
+
+  *#checkUnchecked(): Work<void> {
+    for (const path of this.#unchecked) {
+      yield
+      this.#unchecked.delete(path)
+      this.#checkFile(path)
+    }
   }
 
   #checkFile(path: string): void {

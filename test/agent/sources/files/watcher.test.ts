@@ -6,8 +6,11 @@ import t, { type Test } from 'tap'
 import { ConfigWatcher, type WatchTarget } from '../../../../src/agent/sources/files/watcher.js'
 import { ConfigSource } from '../../../../src/config/index.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
+import { blockFor } from '../../../support/block-for.js'
+import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { until } from '../../../support/until.js'
 import { loadAtOnce } from '../../../config/at-once.js'
 
 /** The time within which any edit must be reported. */
@@ -377,4 +380,35 @@ t.test('changes made between loading the config and starting the watcher are rep
     poll()
   })
   t.strictSame([...reported].sort(), ['born.json', 'removed.json', 'web.json'])
+})
+
+t.test('a flood of events is handled over several turns of the event loop, and none is lost', async t => {
+  const directory = temporaryDirectory(t)
+  const deps = loaded([directory])
+  let emit: (name: string) => void = () => undefined
+  const watchDirectory = (watched: string, on: typeof emit) => {
+    if (watched === directory) emit = on
+    return { ready: Promise.resolve(), close: () => Promise.resolve() }
+  }
+  const reported = new Set<string>()
+  const clock = new FakeClock()
+  const watcher = new ConfigWatcher({ ...deps, clock, watchDirectory }, changed => {
+    for (const file of changed) reported.add(path.basename(file))
+  })
+  await watcher.start()
+  t.teardown(() => watcher.close())
+  const names = Array.from({ length: 50 }, (_, i) => `${i}.json`)
+  for (const name of names) fs.writeFileSync(path.join(directory, name), '{}')
+  let compared = 0
+  const differs = deps.source.differs.bind(deps.source)
+  deps.source.differs = file => {
+    compared++
+    blockFor(2)
+    return differs(file)
+  }
+  for (const name of [...names, ...names]) emit(name)
+  t.ok(compared < 10, `${compared} files were compared at once`)
+  await until('all files are compared', () => compared >= names.length)
+  await clock.advance(100)
+  t.strictSame([...reported].sort(), names.sort())
 })
