@@ -64,6 +64,15 @@ t.test('keys are recorded only under the prefixes of the settings', async t => {
   )
 })
 
+t.test('the deletion of a tree is recorded if the tree overlaps a prefix', async t => {
+  const trees = { 'con': 1, 'config/': 1, 'config/a': 1, 'configure': 0 }
+  for (const [tree, count] of Object.entries(trees)) {
+    const { catalog, entries } = await open(t, { keyPrefixes: ['config/'] })
+    for (const command of [put('config/a/b'), put('configure'), kvDeleteTree(tree)]) await catalog.execute(command)
+    t.equal((await entries()).filter(({ Action }) => Action === 'deleted').length, count, tree)
+  }
+})
+
 t.test('a write that fails is not recorded, and one whose outcome is unknown is marked', async t => {
   const store = openMemoryStore()
   const { catalog, entries } = await open(t, { keyPrefixes: [''] }, store)

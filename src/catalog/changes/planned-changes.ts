@@ -37,6 +37,13 @@ const describers = new Map<string, Describer>([
   ['acl-enrollment', enrollmentChange],
 ])
 
+/** Whether a change of a store key that starts with `start` may be recorded. It spares a visit to a large tree. */
+function mayBeRecorded(start: string, keyPrefixes: readonly string[]): boolean {
+  const describe = describers.get(tableOf(start))
+  if (describe !== keyChange) return describe !== undefined
+  return keyPrefixes.map(kvKey).some(prefix => start.startsWith(prefix) || prefix.startsWith(start))
+}
+
 /**
  * Returns what the writes of a plan would change, as the change log records it. Call it before the commit.
  * @param keyPrefixes the KV entries to include
@@ -60,8 +67,8 @@ export function plannedChanges(
     else rows.push({ key, describe })
   }
   for (const write of writes) {
-    if (write.kind === 'delete-range') for (const key of write.keys) add(key, undefined)
-    else add(write.key, write.kind === 'put' ? write : undefined)
+    if (write.kind !== 'delete-range') add(write.key, write.kind === 'put' ? write : undefined)
+    else if (mayBeRecorded(write.from, keyPrefixes)) for (const key of write.keys) add(key, undefined)
   }
   // The change of a member is the cause of the others, and a member that is replaced goes before the new one comes.
   members.sort((a, b) => Number(values.get(a.key) !== undefined) - Number(values.get(b.key) !== undefined))
