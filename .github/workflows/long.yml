@@ -17,3 +17,8 @@ jobs:
         with: { node-version: 'lts/*', cache: npm }
       - run: npm ci
       - run: .github/scripts/long-test.sh
+      - if: failure()
+        run: sudo chmod -R a+rX test-logs || true
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with: { name: test-logs, path: test-logs }

@@ -6,6 +6,7 @@ import type { Test } from 'tap'
 import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
 import { ClusterAgent, type ClusterAgentOptions } from './cluster-agent.js'
 import { loopbackHost, type AgentHost } from './agent-host.js'
+import { keptLogsDirectory } from './kept-logs.js'
 import { isRunning, killAll, processesOf } from './processes.js'
 import { removeDirectory } from './temporary-directory.js'
 import { until } from './until.js'
@@ -107,8 +108,15 @@ export class Cluster {
     }
   }
 
-  /** The last log lines of each agent, for a failed test. */
-  logTails(lines = 40): string {
+  /** For a failed test: saves the agents' logs, and returns where they are and the last lines of each. */
+  keepLogs(lines = 40): string {
+    const directory = keptLogsDirectory('cluster')
+    for (const [at, { output }] of this.agents.entries()) fs.writeFileSync(path.join(directory, `${at}.log`), output)
+    return `${this.#logTails(lines)}\nThe whole logs are in ${directory}, numbered from 0 in this order.`
+  }
+
+  /** The last log lines of each agent. */
+  #logTails(lines: number): string {
     return this.agents
       .map(
         agent =>
@@ -129,7 +137,7 @@ export class Cluster {
 export function newCluster(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => {
-    if (!t.passing()) t.comment(cluster.logTails())
+    if (!t.passing()) t.comment(cluster.keepLogs())
     await cluster.close()
   })
   return cluster

@@ -1,4 +1,5 @@
 // Collects results from tap's parser and prints them. tap's own reporters count assertions, and know only processes.
+import fs from 'node:fs'
 import { stringify } from 'yaml'
 
 /** `errors` are blocks of text. The file has failed if there is one, whatever the counts of its tests. */
@@ -7,7 +8,7 @@ export const emptyResult = name => ({ name, passed: 0, failed: 0, skips: [], err
 export const ranNothing = ({ passed, failed, skips, errors }) => passed + failed + skips.length + errors.length === 0
 
 /** Observes the process of a task. Returns a function that prints and returns its results, once it has exited. */
-export function observe(spawn, { names, flat = false }, { grep, 'inspect-brk': isDebugged } = {}) {
+export function observe(spawn, { names, flat = false, logs = 'test-logs' }, { grep, 'inspect-brk': isDebugged } = {}) {
   const results = names.map(emptyResult)
   let current = results[0]
   let start = performance.now()
@@ -48,10 +49,19 @@ export function observe(spawn, { names, flat = false }, { grep, 'inspect-brk': i
       const counts = `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}, ${(seconds ?? 0).toFixed(1)} s`
       console.log(`${errors.length > 0 ? 'FAIL' : 'ok  '} ${name}: ${counts}`)
       for (const error of errors) console.log(`\n✖ ${name}: ${error}\n`)
+      if (errors.length > 0) keepFailure(logs, name, [...errors, output])
     }
     if (output.trim() !== '') console.log(output.trimEnd().replace(/^/gm, '     | '))
     return results
   }
+}
+
+/** Saves what was printed about a failed file, since a random test may not fail again. */
+function keepFailure(logs, name, texts) {
+  const file = `${logs}/${Date.now()}-${name.replaceAll(/[^\w.]+/g, '-')}.log`
+  fs.mkdirSync(logs, { recursive: true })
+  fs.writeFileSync(file, [`${name}, TEST_SEED=${process.env.TEST_SEED ?? ''}`, ...texts].join('\n\n'))
+  console.log(`This failure is saved in ${file}.`)
 }
 
 /** Counts a test that has no subtests, and records failed assertions with the comments of their test. */
