@@ -20,7 +20,7 @@ export const isMuster = (program: string): boolean => program.endsWith('.js')
 export const commandOf = (program: string): readonly [string, ...string[]] =>
   isMuster(program) ? [process.execPath, ...launchArguments(program)] : [program]
 
-/** Returns a Consul binary, or the launcher of a checkout, which it installs as a package would in the build directory. */
+/** Returns a Consul binary, or the launcher of a checkout after installing it in build/. */
 export function executableOf(program: string, node: string): string {
   if (!isMuster(program)) return program
   const checkout = path.resolve(program, '../..')

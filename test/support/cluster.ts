@@ -6,7 +6,7 @@ import type { Test } from 'tap'
 import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
 import { ClusterAgent, type ClusterAgentOptions } from './cluster-agent.js'
 import { loopbackHost, type AgentHost } from './agent-host.js'
-import { keptLogsDirectory } from './kept-logs.js'
+import { failureLogsDirectory } from './failure-logs.js'
 import { isRunning, killAll, processesOf } from './processes.js'
 import { removeDirectory } from './temporary-directory.js'
 import { until } from './until.js'
@@ -109,8 +109,8 @@ export class Cluster {
   }
 
   /** For a failed test: saves the agents' logs, and returns where they are and the last lines of each. */
-  keepLogs(lines = 40): string {
-    const directory = keptLogsDirectory('cluster')
+  saveLogs(lines = 40): string {
+    const directory = failureLogsDirectory('cluster')
     for (const [at, { output }] of this.agents.entries()) fs.writeFileSync(path.join(directory, `${at}.log`), output)
     return `${this.#logTails(lines)}\nThe whole logs are in ${directory}, numbered from 0 in this order.`
   }
@@ -137,7 +137,7 @@ export class Cluster {
 export function newCluster(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => {
-    if (!t.passing()) t.comment(cluster.keepLogs())
+    if (!t.passing()) t.comment(cluster.saveLogs())
     await cluster.close()
   })
   return cluster

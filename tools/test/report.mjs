@@ -49,7 +49,7 @@ export function observe(spawn, { names, flat = false, logs = 'test-logs' }, { gr
       const counts = `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}, ${(seconds ?? 0).toFixed(1)} s`
       console.log(`${errors.length > 0 ? 'FAIL' : 'ok  '} ${name}: ${counts}`)
       for (const error of errors) console.log(`\n✖ ${name}: ${error}\n`)
-      if (errors.length > 0) keepFailure(logs, name, [...errors, output])
+      if (errors.length > 0) saveFailure(logs, name, [...errors, output])
     }
     if (output.trim() !== '') console.log(output.trimEnd().replace(/^/gm, '     | '))
     return results
@@ -57,7 +57,7 @@ export function observe(spawn, { names, flat = false, logs = 'test-logs' }, { gr
 }
 
 /** Saves what was printed about a failed file, since a random test may not fail again. */
-function keepFailure(logs, name, texts) {
+function saveFailure(logs, name, texts) {
   const file = `${logs}/${Date.now()}-${name.replaceAll(/[^\w.]+/g, '-')}.log`
   fs.mkdirSync(logs, { recursive: true })
   fs.writeFileSync(file, [`${name}, TEST_SEED=${process.env.TEST_SEED ?? ''}`, ...texts].join('\n\n'))

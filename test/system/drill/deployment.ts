@@ -61,7 +61,7 @@ export class Deployment {
       await deployment.#startAll()
       return await use(deployment)
     } catch (error) {
-      throw new Error(`${String(error)}\n${deployment.cluster.keepLogs(15)}`, { cause: error })
+      throw new Error(`${String(error)}\n${deployment.cluster.saveLogs(15)}`, { cause: error })
     } finally {
       await deployment.#close()
     }

@@ -1,6 +1,6 @@
 // Runs steps on a real fleet, and checks the rules after each.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { keptLogsDirectory } from '../../support/kept-logs.js'
+import { failureLogsDirectory } from '../../support/failure-logs.js'
 import { musterProcess } from '../../support/muster.js'
 import { Fleet } from './fleet.js'
 import { enrollments, running, upgraded, type Model } from './model.js'
@@ -157,7 +157,7 @@ export async function search(lines: readonly string[]): Promise<Outcome> {
     }
     const { started, violations } = run
     const commands = [...fleet.transcript.commands]
-    const logs = violations.length > 0 ? keptLogsDirectory('operations') : undefined
+    const logs = violations.length > 0 ? failureLogsDirectory('operations') : undefined
     if (logs !== undefined) {
       await Promise.all(fleet.history.flatMap(({ observer }) => observer?.stop() ?? []))
       for (const machine of fleet.history) if (machine.agent.running) await machine.attempt('muster doctor')
