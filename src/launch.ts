@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 // The entry point, built into dist/muster.js.
-import { statSync } from 'node:fs'
 import module from 'node:module'
-import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const isAgent = process.argv[2] === 'agent'
@@ -20,12 +18,11 @@ Buffer.poolSize = 8 * 1024
 /** Available from Node.js 22.1. */
 const { enableCompileCache } = module as { enableCompileCache?: (options: string | object) => unknown }
 
-// The cache is executable code, so it lives next to the program instead of in the shared temporary directory. All users
-// read a portable cache, which the program's owner writes. An agent does not, because it would retain it in memory.
+// The cache is executable code, so it lives next to the program instead of in the shared temporary directory. Only a
+// portable cache is shared between users, and not with `readOnly`. An agent would retain the shared one in memory.
 const directory = fileURLToPath(new URL('compiled', import.meta.url))
-const readOnly = statSync(dirname(directory)).uid !== (process.geteuid?.() ?? 0)
 const takesOptions = Number.parseInt(process.versions.node) >= 26
-enableCompileCache?.(takesOptions ? { directory, readOnly, portable: !isAgent } : directory)
+enableCompileCache?.(takesOptions ? { directory, portable: !isAgent } : directory)
 
 // The signal may have arrived while Node.js was starting.
 if (process.features.inspector && ![process.env.NODE_OPTIONS, ...process.execArgv].join().includes('--inspect')) {
