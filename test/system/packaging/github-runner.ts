@@ -22,6 +22,7 @@ export interface Runner {
 }
 
 interface Step {
+  readonly if?: string
   readonly uses?: string
   readonly with?: { readonly 'fetch-depth'?: number }
   readonly run?: string
@@ -92,7 +93,9 @@ export async function runJob(runner: Runner, workflow: string, job: string): Pro
     jobs: Readonly<Record<string, { readonly steps: readonly Step[] }>>
   }
   let output = ''
-  for (const step of jobs[job]?.steps ?? []) output += `${await runner.get(scriptOf(step))}\n`
+  // A step that fails ends the job here.
+  const steps = (jobs[job]?.steps ?? []).filter(step => step.if !== 'failure()')
+  for (const step of steps) output += `${await runner.get(scriptOf(step))}\n`
   return output
 }
 
