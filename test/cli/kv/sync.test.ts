@@ -181,3 +181,10 @@ t.test('kv sync guards a single write with the index that it has read', async t 
   })
   t.equal(requests.at(-1), 'PUT /v1/kv/p%2Fa?cas=5&flags=7 1')
 })
+
+t.test('kv sync skips temporary files, but no number or word that resembles one', async t => {
+  const agent = await startAgent(t, { dev: true })
+  const directory = directoryOf(t, { '4913': 'v', 'sedentary': 'v', 'sedX3kq9Z': 'v', 'a.swp': 'v' })
+  const { out } = await commandLine(['kv', 'sync', directory, 'app'], { port: agent.http })
+  t.equal(out, '+ app/4913\n+ app/sedentary\nSynced: 2 added, 0 changed, 0 deleted\n')
+})
