@@ -1,5 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { commandClock } from '../lib/async/clock.js'
+import { pause } from '../lib/async/pause.js'
 import { errorCode, errorMessage } from '../lib/errors.js'
 import { canonicalPath, isInside } from '../lib/fs/paths.js'
 import { kindOf } from '../lib/fs/small-files.js'
@@ -47,8 +49,20 @@ export const directoryPrefix = (written: string): string => written.replace(/[^/
 
 export const childName = (parent: string, name: string): string => (parent === '' ? name : `${parent}/${name}`)
 
+/** The temporary files of vim and sed can have these names, but so can a key, such as `sedentary`. */
+const ambiguousName = /^(?:4913|sed[a-z]{6})$/
+/** Far longer than those programs need to write a value, in milliseconds. */
+const temporaryFileMs = 500
+
 /** Hidden names and backup files are not keys: a checkout has `.git`, a ConfigMap `..data`, and an editor `name~`. */
-export const isHiddenName = (name: string): boolean => !isNotTemporaryFile(name)
+export const isHiddenName = (name: string): boolean => !isNotTemporaryFile(name) && !ambiguousName.test(name)
+
+/** Waits until a new file with an ambiguous name is too old to be temporary, and returns whether it is gone by then. */
+export function isTemporaryFile(entry: KeyFileEntry): false | Promise<boolean> {
+  if (entry.type !== 'file' || !ambiguousName.test(path.basename(entry.path))) return false
+  const remainingMs = Math.min(temporaryFileMs, entry.stats.ctimeMs + temporaryFileMs - commandClock.now())
+  return remainingMs > 0 && pause(commandClock, remainingMs).then(() => !fs.existsSync(entry.path))
+}
 
 /**
  * Yields what exists at or below `name`, each directory before its entries, without reading any file. Nothing is

@@ -1,4 +1,4 @@
-import { listKeyFiles, unreadable, type KeySource } from '../../config/index.js'
+import { isTemporaryFile, listKeyFiles, unreadable, type KeySource } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { KvPair } from '../../api-client/kv.js'
@@ -19,13 +19,13 @@ interface SyncPlan {
  * Returns the values of a directory's files by key.
  * @throws MusterError CLI_DATA unless all of them can be keys
  */
-export function readKeyFiles(source: KeySource): ReadonlyMap<string, Buffer> {
+export async function readKeyFiles(source: KeySource): Promise<ReadonlyMap<string, Buffer>> {
   const values = new Map<string, Buffer>()
   const rejection = (reason: string): MusterError =>
     new MusterError('CLI_DATA', reason, { hint: 'nothing was written; correct it and run the command again' })
   for (const entry of listKeyFiles(source)) {
     if (entry.type === 'error') throw rejection(entry.reason)
-    if (entry.type === 'directory') continue
+    if (entry.type === 'directory' || (await isTemporaryFile(entry))) continue
     let value: Buffer | undefined
     try {
       value = readSmallFileBytes(entry.path, source.maxValueSize)

@@ -78,7 +78,7 @@ async function compare(client: ApiClient, flags: ParsedFlags, cwd: string) {
   if (deletes && !flagIsSet(flags, 'plan')) checkAllFlag(flags, given)
   const prefix = directoryPrefix(keyArgument(given))
   const maxValueSize = await valueLimit(client)
-  const files = readKeyFiles({ path: path.resolve(cwd, directory), isDirectory: true, prefix, maxValueSize })
+  const files = await readKeyFiles({ path: path.resolve(cwd, directory), isDirectory: true, prefix, maxValueSize })
   if (deletes && files.size === 0)
     throw new MusterError('CLI_DATA', `${directory} has no files, so nothing was deleted`, {
       hint: 'to delete all keys under the prefix, use "muster kv delete -recurse"',

@@ -32,12 +32,8 @@ const formats: Readonly<Record<string, ConfigFormat>> = { '.json': 'json', '.jso
 export const formatOf = (file: string, forced: ConfigFormat | undefined): ConfigFormat | undefined =>
   forced ?? formats[path.extname(file).toLowerCase()]
 
-/**
- * Temporary and backup files of editors and package managers, which are ignored silently. No name that may be a key
- * belongs here, such as a word that starts with `sed`, or vim's `4913`, which exists only for an instant.
- */
-const temporaryFiles =
-  /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed(?![a-z]{6})[A-Za-z0-9]{6}$/
+/** Temporary and backup files of editors and package managers, which are ignored silently. */
+const temporaryFiles = /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed[A-Za-z0-9]{6}$|^4913$/
 
 /** The hidden files that Windows creates in directories. Those of macOS begin with a dot. */
 export const isExplorerFile = (name: string): boolean => /^(?:thumbs\.db|desktop\.ini)$/i.test(name)

@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import {
   childName,
   isHiddenName,
+  isTemporaryFile,
   keyFileEntry,
   listKeyFiles,
   sizeError,
@@ -55,6 +56,7 @@ export class FileIndex {
     const gone = new Set([name, ...this.#order.below(name === '' ? '' : `${name}/`)])
     for (const entry of name === '' ? listKeyFiles(this.#source) : walkKeyFiles(this.#source, name)) {
       if (name !== '' && entry.name === name && isOtherSpelling(entry)) break
+      if (await isTemporaryFile(entry)) continue
       gone.delete(entry.name)
       const known = this.found.get(entry.name)
       // Two writes within one tick of the file system's clock can leave the metadata unchanged.
