@@ -5,8 +5,9 @@ import os from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 
-/** Returns the limits that a launcher, given as text, sets for the Node.js of an agent. */
-export const flagsIn = (launcher: string): readonly string[] => launcher.match(/--max-[\w=-]*/g) ?? []
+/** Returns the flags for an agent's Node.js in the text of a launcher. Only other commands get a minimum size. */
+export const flagsIn = (launcher: string): readonly string[] =>
+  launcher.match(/--(?!min-semi-space-size)[a-z][\w=-]*/g) ?? []
 
 /** Returns Node's arguments for the `dist/muster.js` of a checkout, with the flags of that checkout's launcher. */
 export function launchArguments(program: string): readonly string[] {

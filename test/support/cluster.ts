@@ -112,17 +112,11 @@ export class Cluster {
   saveLogs(lines = 40): string {
     const directory = failureLogsDirectory('cluster')
     for (const [at, { output }] of this.agents.entries()) fs.writeFileSync(path.join(directory, `${at}.log`), output)
-    return `${this.#logTails(lines)}\nThe whole logs are in ${directory}, numbered from 0 in this order.`
-  }
-
-  /** The last log lines of each agent. */
-  #logTails(lines: number): string {
-    return this.agents
-      .map(
-        agent =>
-          `--- ${agent.name} (${agent.address}, ${agent.running ? 'running' : 'not running'})\n${agent.output.split('\n').slice(-lines).join('\n')}`,
-      )
-      .join('\n')
+    const tails = this.agents.map(
+      agent =>
+        `--- ${agent.name} (${agent.address}, ${agent.running ? 'running' : 'not running'})\n${agent.output.split('\n').slice(-lines).join('\n')}`,
+    )
+    return [...tails, `The whole logs are in ${directory}, numbered from 0 in this order.`].join('\n')
   }
 
   async close(): Promise<void> {
