@@ -34,6 +34,8 @@ t.test('a full etcd accepts writes again after automatic compaction, or once key
     'defragmenting etcd: the database has reached its quota but has reclaimable space',
     'etcd accepts writes again: its database has free space',
   ]
+  // A write can succeed before the compactor has seen the response that clears the alarm.
+  await until('the compactor logs its success', () => etcd.log.messages('warn').includes(warnings[1] ?? ''))
   // If etcd frees the compacted space late, it is defragmented again, so a warning may repeat.
   t.strictSame([...new Set(etcd.log.messages('warn').filter(message => warnings.includes(message)))], warnings)
   t.strictSame(
