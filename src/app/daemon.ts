@@ -120,7 +120,7 @@ async function start(options: ProcessDeps, closers: Closers): Promise<Daemon> {
   return { agent, membership, nodeId, http, dns, problems, cluster, close: () => closers.close() }
 }
 
-/** Call it once the role is open. The directory is not locked until then, by the store or by etcd. */
+/** Call it once the role is open, so that an agent that the store or etcd rejects changes nothing. */
 function maintainDataDir({ config, settings, log }: RoleDeps): void {
   if (settings.dataDir !== '') {
     removeStaleTempFiles(settings.dataDir, log)

@@ -10,6 +10,7 @@ import { type RunningParts, openMachine } from './cluster/open-machine.js'
 import type { Store } from '../store/index.js'
 import { WriteProblems, writeLocations } from './problems/write-problems.js'
 import { checkProxies } from '../checks/index.js'
+import { lockDataDir } from './startup/data-dir.js'
 import { maskOwnKeys } from './mask-own-keys.js'
 import { openAgentRpc } from './cluster/agent-rpc.js'
 import { openDenials } from './acl/acl-denials.js'
@@ -49,7 +50,8 @@ export async function openRoleDeps(
     ? await server?.openSingleServerStore(settings, log.child('store'))
     : undefined
   if (singleServerStore !== undefined) closers.own('store', singleServerStore)
-  // Read after opening the store, which fails if another agent owns the directory.
+  if (settings.dataDir !== '')
+    closers.add('lock of the data directory', lockDataDir(settings.dataDir, log.child('agent')))
   const nodeId = resolveNodeId(settings)
 
   const denials = openDenials(clock, log.child('acl'))

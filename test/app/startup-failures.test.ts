@@ -4,6 +4,7 @@ import net from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
+import { copyLiveDirectory } from '../support/copy-live-directory.js'
 import { musterProcess as muster } from '../support/muster.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
@@ -71,6 +72,21 @@ void t.test('a second agent on the same data directory fails to start and change
   )
   t.strictSame(state(), before)
   t.equal((await agent.api('/v1/agent/services')).status, 200)
+})
+
+void t.test('a second client agent on the same data directory fails to start, but one on a copy starts', async t => {
+  const conf = { 'client.json': { server: false, retry_join: ['127.0.0.1:1'] } }
+  const ports = ['-serf-lan-port=0', '-serf-wan-port=0', '-server-port=0']
+  const agent = await startAgent(t, { conf, flags: ports })
+  const confDir = temporaryDirectory(t, { 'client.json': JSON.stringify(conf['client.json']) })
+  t.match(await muster(['agent', ...quick, ...ports, `-data-dir=${agent.dataDir}`, `-config-dir=${confDir}`]), {
+    code: 1,
+    err: `==> the directory ${agent.dataDir} is in use by process ${agent.child.pid ?? 0}\n    stop that agent`,
+  })
+  const dataDir = path.join(temporaryDirectory(t), 'copy')
+  copyLiveDirectory(agent.dataDir, dataDir)
+  const clone = await startAgent(t, { conf, flags: [...ports, `-data-dir=${dataDir}`] })
+  t.equal((await clone.api('/v1/agent/services')).status, 200)
 })
 
 void t.test('the PID file of a running agent blocks startup; a stale or invalid PID file is replaced', async t => {

@@ -7,6 +7,7 @@ import { fixtureOf, previousRelease } from './releases.js'
 /** The paths that the fixture lacks, with the reason. A path that is newer than the previous release goes here too. */
 const exceptions = new Map([
   ['local-credential', 'The agent deletes it when it stops, and never reads that of an earlier run.'],
+  ['owner.json', 'The agent deletes it when it stops.'],
   ['etcd/former-N/', 'It is a copy for the operator, which no agent reads.'],
   ['start-empty', 'The operator creates it, and the next start deletes it.'],
   ['before-restore/', 'It has copies for the operator, which no agent reads.'],

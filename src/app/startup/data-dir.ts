@@ -5,6 +5,7 @@ import { openPersistence, type Persistence } from '../../agent/index.js'
 import { replacedStatesFolder } from '../../backup/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorCode, errorMessage, unlessThrows } from '../../lib/errors.js'
+import { lockInSystem, lockWithOwnerFile } from '../../lib/fs/directory-lock.js'
 import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
 import { writeOrRetry } from '../../lib/fs/failed-writes.js'
 import { markerNeedsWriting, formatMarker } from '../../store/data-format.js'
@@ -31,6 +32,21 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
       cause: error,
       hint: hintFor(dataDir, error),
     })
+  }
+}
+
+/**
+ * Keeps other agents out of the data directory, and returns the function that releases it. On a disk that fails, the
+ * agent runs without the lock.
+ * @throws MusterError DATA_DIR_LOCKED
+ */
+export function lockDataDir(dataDir: string, log: Logger): () => void {
+  try {
+    return lockInSystem(dataDir, 'DATA_DIR_LOCKED') ?? lockWithOwnerFile(dataDir, 'DATA_DIR_LOCKED').release
+  } catch (error) {
+    if (error instanceof MusterError) throw error
+    log.warn('cannot lock the data directory', { error: errorMessage(error) })
+    return () => undefined
   }
 }
 

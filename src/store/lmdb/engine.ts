@@ -21,7 +21,8 @@ import {
   recordModified,
   revisionKey,
 } from './record.js'
-import { lockedError, parseOwner } from './owner.js'
+import { parseOwner } from '../../lib/fs/lock-owner.js'
+import { lockedError } from './locked-error.js'
 import type { StoreEntry, LeaseId, Revision } from '../store.js'
 
 /**

@@ -3,7 +3,7 @@ import type { RootDatabase } from 'lmdb'
 import type { MusterError } from '../../lib/errors.js'
 import { corrupt, unknownFormat } from './errors.js'
 import { decodeRevision, encodeRevision, metaKey, revisionKey } from './record.js'
-import type { Owner } from './owner.js'
+import type { Owner } from '../../lib/fs/lock-owner.js'
 import { revision, type Revision } from '../store.js'
 
 /*

@@ -5,7 +5,8 @@ import { inheritableDescriptors } from './descriptors.js'
 import { isDiskError } from './errors.js'
 import { readOnlyError } from './file.js'
 import { format, formatKey, hasPreviousFormat, ownerKey, putOwner, revisionOf, type Database } from './format.js'
-import { createOwner, isOwnerAlive, lockedError, parseOwner, releaseOwner, systemProcesses } from './owner.js'
+import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../lib/fs/lock-owner.js'
+import { lockedError } from './locked-error.js'
 
 export interface DatabaseHandleOptions {
   readonly directory: string

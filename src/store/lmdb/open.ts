@@ -29,7 +29,7 @@ import { DatabaseHandle } from './handle.js'
 import { replaceMetaPage, suspectMetaPages } from './pages.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
-import { lockDirectory } from './owner.js'
+import { lockInSystem } from '../../lib/fs/directory-lock.js'
 import type { LeaseId, Store } from '../store.js'
 
 /** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
@@ -62,7 +62,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   let unlock: (() => void) | undefined
   try {
     ensureFolder(directory, 0o700)
-    unlock = lockDirectory(directory)
+    unlock = lockInSystem(directory, 'STORE_LOCKED')
     await prepareFiles(options)
     handle = new DatabaseHandle({
       directory,

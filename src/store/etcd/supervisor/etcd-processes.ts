@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Clock } from '../../../lib/async/clock.js'
 import { unlessThrows } from '../../../lib/errors.js'
-import { systemProcesses } from '../../index.js'
+import { systemProcesses } from '../../../lib/fs/lock-owner.js'
 import { dataFolder } from './arguments.js'
 import { tryListFolder } from '../../../lib/fs/folder.js'
 

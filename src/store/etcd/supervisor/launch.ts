@@ -14,7 +14,7 @@ import type { PeerRelocation } from './peers/peer-relocation.js'
 import type { EtcdStart, VersionCheck } from './types.js'
 import { recoverWal } from './data/wal-recovery.js'
 import { spawn } from '../../../lib/process/spawn.js'
-import { systemProcesses } from '../../index.js'
+import { systemProcesses } from '../../../lib/fs/lock-owner.js'
 import { openLogForWriting } from './logs/log-tail.js'
 
 export interface LaunchDeps {

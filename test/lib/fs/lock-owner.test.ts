@@ -1,6 +1,6 @@
 import t from 'tap'
-import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../src/store/lmdb/owner.js'
-import type { Owner, ProcessTable } from '../../../src/store/lmdb/owner.js'
+import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../src/lib/fs/lock-owner.js'
+import type { Owner, ProcessTable } from '../../../src/lib/fs/lock-owner.js'
 
 const table = (overrides: Partial<ProcessTable>): ProcessTable => ({
   pid: 10,

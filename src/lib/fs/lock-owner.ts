@@ -1,9 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { closeSync, constants, openSync } from 'node:fs'
-import { join } from 'node:path'
-import { errorCode, MusterError } from '../../lib/errors.js'
-import { platform } from '../../lib/platform/index.js'
-import { ifValid, number, object, string, tryDecodeJson, type Decoded } from '../../lib/json/decoders.js'
+import { platform } from '../platform/index.js'
+import { ifValid, number, object, string, tryDecodeJson, type Decoded } from '../json/decoders.js'
 
 /*
  * Owner records, which lock a data directory for one process and show whether that process is still running.
@@ -19,6 +16,8 @@ const ownerRecord = object({
   token: string,
   boot: ifValid(string),
   started: ifValid(string),
+  /** The inode of the locked directory. A copy of the directory has another, and is not locked. */
+  inode: ifValid(string),
 })
 export type Owner = Decoded<typeof ownerRecord>
 
@@ -80,34 +79,6 @@ export function isOwnerAlive(owner: Owner, processes: ProcessTable): boolean {
 
 /** Returns undefined for an invalid record. */
 export const parseOwner = (text: string): Owner | undefined => tryDecodeJson(ownerRecord, text)
-
-/** Another agent is using the directory. */
-export const lockedError = (directory: string, owner: Owner): MusterError =>
-  new MusterError('STORE_LOCKED', `the store in ${directory} is in use by process ${owner.pid}`, {
-    hint: `stop that agent (pid ${owner.pid}) first, or give this one its own -data-dir`,
-  })
-
-/**
- * Takes the operating system's lock on a directory, and returns the function that releases it. Without /proc, an owner
- * record alone cannot tell its process from a later one with the same PID. Undefined if the platform has no such lock.
- * @throws MusterError STORE_LOCKED, or the system error
- */
-export function lockDirectory(directory: string): (() => void) | undefined {
-  const { lock } = platform.files
-  if (lock === undefined) return undefined
-  try {
-    const descriptor = openSync(join(directory, 'owner.lock'), constants.O_RDWR | constants.O_CREAT | lock.flags, 0o600)
-    return () => {
-      closeSync(descriptor)
-    }
-  } catch (cause) {
-    if (errorCode(cause) !== lock.heldCode) throw cause
-    throw new MusterError('STORE_LOCKED', `the store in ${directory} is in use by another process`, {
-      hint: 'stop that agent first, or give this one its own -data-dir',
-      cause,
-    })
-  }
-}
 
 function processStat(pid: number): { readonly state: string; readonly started: string } | undefined {
   const text = platform.files.readKernelFile(`/proc/${pid}/stat`)?.toString()
