@@ -110,7 +110,9 @@ async function requestWithRedirects(
     // A repeated header is a list.
     const location = typeof headers.location === 'string' ? headers.location : undefined
     const next = left === 0 ? undefined : afterRedirect(hop, status, location)
-    if (next === undefined) return { status, text: new TextDecoder().decode(body) }
+    // 301 and 302 drop the body, so the new URL would report success without the data. After 303, it has been handled.
+    if (next === undefined || (next.body !== hop.body && status !== 303))
+      return { status, text: new TextDecoder().decode(body) }
     hop = next
   }
 }

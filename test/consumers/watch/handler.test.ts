@@ -122,7 +122,10 @@ void t.test('an HTTP watch handler sends no credentials or data to another origi
   const header = { 'Authorization': ['a'], 'Cookie': ['b'], 'X-Consul-Token': ['c'], 'X-Kept': ['d'] }
   await t.rejects(call({ path: `${url}/307`, header }), { message: `${url} responded with status 307` })
   t.equal(other.seen.length, 0, 'the data is not sent to the other origin')
-  t.equal(await call({ path: `${url}/302`, header }), 'there')
+  for (const status of [301, 302])
+    await t.rejects(call({ path: `${url}/${status}` }), { message: `${url} responded with status ${status}` })
+  t.equal(other.seen.length, 0, 'a redirect that would drop the data is a failure')
+  t.equal(await call({ path: `${url}/303`, header }), 'there')
   const [seen] = other.seen
   if (seen === undefined) throw new Error('it was not called')
   t.matchStrict(seen, { method: 'GET', url: '/new', body: '' })
