@@ -72,7 +72,7 @@ async function saveVerified(file: string, archive: AsyncIterable<Buffer>): Promi
     if (cause instanceof MusterError) throw cause
     throw new MusterError('CLI_FILE', `Error creating snapshot file: ${errorMessage(cause)}`, {
       cause,
-      hint: 'specify a regular file in a writable directory',
+      hint: 'specify a regular file in a writable directory that has enough free space',
     })
   }
 }

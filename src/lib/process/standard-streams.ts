@@ -1,4 +1,4 @@
-import { write } from 'node:fs'
+import { fstatSync, write, writeFileSync } from 'node:fs'
 import { osName } from '../platform/index.js'
 
 type StreamName = 'stdout' | 'stderr'
@@ -39,8 +39,19 @@ class OutputQueue {
 let queue: OutputQueue | undefined
 
 export function writeStandard(name: StreamName, data: string | Uint8Array): void {
-  if (queue === undefined) process[name].write(data)
-  else queue.add(process[name].fd, Buffer.from(data))
+  const stream = process[name]
+  if (queue !== undefined) queue.add(stream.fd, Buffer.from(data))
+  else if (fstatSync(stream.fd).isFile()) writeWhole(stream, data)
+  else stream.write(data)
+}
+
+/** For a file, Node's stream ignores a short write, which is the only sign that the disk has just become full. */
+function writeWhole(stream: (typeof process)[StreamName], data: string | Uint8Array): void {
+  try {
+    writeFileSync(stream.fd, data)
+  } catch (error) {
+    stream.emit('error', error)
+  }
 }
 
 /** Keeps the process running when a write to its output fails, as after the reader of a pipe has exited. */
