@@ -1,5 +1,7 @@
 import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
+import { startApiStub } from '../support/api-stub.js'
+import { commandLine } from '../support/command-line.js'
 import { muster } from '../support/muster.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -49,4 +51,37 @@ t.test('services deregister prints exactly the services that it has deregistered
   const removed = services.filter(({ name }) => !(name in remaining))
   t.equal(out, removed.map(({ name }) => `Deregistered service: ${name}\n`).join(''))
   t.ok(!('s139' in remaining) && 's199' in remaining)
+})
+
+t.test('an interrupted services register or deregister prints all that it has changed', async t => {
+  const services = Array.from({ length: 100 }, (_, i) => ({ name: `s${100 + i}` }))
+  const directory = temporaryDirectory(t, { 'all.json': JSON.stringify({ services }) })
+  for (const verb of ['register', 'deregister']) {
+    const interrupted = new AbortController()
+    const interrupt = () => (interrupted.abort(), {})
+    const { port, requests } = await startApiStub(t, {
+      'GET /v1/agent/services': { body: Object.fromEntries(services.map(({ name }) => [name, {}])) },
+      'PUT /v1/agent/service/register': interrupt,
+      ...Object.fromEntries(services.map(({ name }) => [`PUT /v1/agent/service/deregister/${name}`, interrupt])),
+    })
+    const { code, out, err } = await commandLine(['services', verb, directory], {
+      port,
+      interrupted: interrupted.signal,
+    })
+    t.strictSame([code, err], [1, 'Error: interrupted; only the services above were changed\n'])
+    t.strictSame([out.match(/service: /g)?.length, requests.filter(one => one.startsWith('PUT')).length], [32, 32])
+  }
+})
+
+t.test('services deregister names each service of its files that the agent does not know', async t => {
+  const directory = temporaryDirectory(t, { 'all.json': JSON.stringify({ services: [{ name: 'a' }, { name: 'b' }] }) })
+  const { port } = await startApiStub(t, {
+    'GET /v1/agent/services': { body: {} },
+    'GET /v1/catalog/nodes': { body: [] },
+  })
+  t.strictSame(await commandLine(['services', 'deregister', directory], { port }), {
+    code: 1,
+    out: '',
+    err: 'Error: found no service "a"\nError: found no service "b"\n',
+  })
 })

@@ -47,6 +47,10 @@ export const command: CliCommand = {
       io.err('Error! Empty DATA argument\n')
       return 1
     }
+    if (!/^(?:-$|@|\s*[[{])/.test(argument))
+      throw new MusterError('CLI_DATA', 'Cannot unmarshal data: the argument is no JSON list', {
+        hint: 'to import a file, write @ before its name',
+      })
     const entries = readEntries(await readDataText(argument, io), io)
     const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
     const client = await ApiClient.connect(flags, io)

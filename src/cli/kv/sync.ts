@@ -42,7 +42,7 @@ export const command: CliCommand = {
     const { changes, blocked, extra, isFiltered } = await compare(client, flags, io.cwd)
     const progress: SyncProgress = blocked.some(({ op }) => op !== 'remove')
       ? { applied: 0, unknown: 0, error: new MusterError('CLI_DATA', 'a key that differs from its file is read-only') }
-      : await writeChanges(client, isPlan ? [] : changes)
+      : await writeChanges(client, isPlan ? [] : changes, io.interrupted)
     const { applied, unknown, error } = progress
     const stateOf = (i: number) =>
       isPlan ? 'planned' : i < applied ? 'written' : i < applied + unknown ? 'unknown' : 'not-written'

@@ -50,14 +50,20 @@ export function* batchesOf(writes: readonly KeyWrite[]): Generator<readonly KeyW
 /** Whether a request that failed with this error may have been applied nevertheless. */
 export const mayHaveApplied = (error: MusterError): boolean => error.status >= 500 && !isNotListening(error.cause)
 
-/** Applies changes with check-and-set, and stops at the first request that fails. */
-export async function writeChanges(client: ApiClient, changes: readonly KeyWrite[]): Promise<SyncProgress> {
+/** Applies changes with check-and-set, and stops at the first request that fails, or when it is interrupted. */
+export async function writeChanges(
+  client: ApiClient,
+  changes: readonly KeyWrite[],
+  interrupted: AbortSignal,
+): Promise<SyncProgress> {
   let applied = 0
   for (const batch of batchesOf(changes)) {
     try {
-      await writeBatch(client, batch)
+      await writeBatch(client, batch, interrupted)
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
+      if (interrupted.aborted)
+        return { applied, unknown: batch.length, error: new MusterError('CLI_INTERRUPTED', 'the sync was interrupted') }
       return { applied, unknown: mayHaveApplied(error) ? batch.length : 0, error }
     }
     applied += batch.length

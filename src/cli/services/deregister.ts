@@ -11,7 +11,7 @@ import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.j
 import { getList } from '../../api-client/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
-import { sendConcurrently } from './send-concurrently.js'
+import { assertNotInterrupted, sendConcurrently } from './send-concurrently.js'
 import { servicesInFiles } from './service-files.js'
 import { pathSegment } from '../../lib/http/path-segment.js'
 
@@ -88,12 +88,21 @@ export const command: CliCommand = {
     const isDirect = (one: string): boolean => node === undefined && isOnAgent(one)
     await sendConcurrently(
       ids.filter(isDirect),
+      io.interrupted,
       one => deregister(client, one, undefined),
       (one, response) => report(io, one, response),
     )
     let code = 0
-    for (const one of ids)
-      if (!isDirect(one) && !(await deregisterOnOwner(client, io, one, node, isOnAgent(one)))) code = 1
+    for (const one of ids.filter(other => !isDirect(other))) {
+      assertNotInterrupted(io.interrupted)
+      const isDone = await deregisterOnOwner(client, io, one, node, isOnAgent(one)).catch((error: unknown) => {
+        // With ACLs, the agent rejects an ID that it does not know. That must not hide the other services.
+        if (ids.length === 1 || !(error instanceof MusterError) || error.status !== 404) throw error
+        io.err(`Error: found no service "${one}"\n`)
+        return false
+      })
+      if (!isDone) code = 1
+    }
     return code
   },
 }

@@ -38,6 +38,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     await sendConcurrently(
       bodies,
+      io.interrupted,
       body => register(client, body, bodies.length > 1),
       ({ Name }) => {
         io.out(`Registered service: ${Name}\n`)

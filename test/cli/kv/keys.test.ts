@@ -49,7 +49,7 @@ t.test('kv put, get, delete, export and import give the expected output and exit
     [['put', '-release', `-session=${session}`, 'lock', 'x'], 1, 'Error! Did not release lock\n'],
     [['export', 'app/c'], 0, '[\n\t{\n\t\t"key": "app/color",\n\t\t"flags": 0,\n\t\t"value": "Ymx1ZQ=="\n\t}\n]\n'],
     [['import'], 1, 'Error! Missing DATA argument\n'],
-    [['import', 'nonsense'], 1, /Cannot unmarshal data/],
+    [['import', 'nonsense'], 1, /Cannot unmarshal data.*write @ before/s],
     [
       ['import', '[{"key":"x","flags":-1}]'],
       1,

@@ -14,3 +14,15 @@ void t.test('kv sync writes nothing if the token cannot read a key that seems ab
   t.match(err, 'the token cannot read app/a, so nothing was written')
   t.notMatch(requests.join('\n'), /^(?:PUT|DELETE)/m)
 })
+
+void t.test('an interrupted kv sync says which keys it has written', async t => {
+  const cwd = temporaryDirectory(t)
+  writeFiles(cwd, Object.fromEntries(Array.from({ length: 130 }, (_, i) => [`values/k${100 + i}`, '1'])))
+  const interrupted = new AbortController()
+  let transactions = 0
+  const { port } = await startApiStub(t, { 'PUT /v1/txn': () => (++transactions === 2 && interrupted.abort(), {}) })
+  const args = ['kv', 'sync', 'values', 'app']
+  const { code, out, err } = await commandLine(args, { port, cwd, interrupted: interrupted.signal })
+  t.strictSame([code, err], [1, 'Error: the sync was interrupted\n'])
+  t.match(out, /k163\n\+ app\/k164 \(may have been written\).*k228 \(not written\).*Stopped: 64 added/s)
+})
