@@ -1,7 +1,7 @@
 // `muster deploy -init`
 import fs from 'node:fs'
 import path from 'node:path'
-import { newFleetFile } from '../../deploy/index.js'
+import { ancestorsOf, newFleetFile } from '../../deploy/index.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import type { AgentSelfJson } from '../../model/api/agent.js'
@@ -25,6 +25,13 @@ export async function init({ request, flags, client, io }: Invocation): Promise<
       io.err(`Warning: ${what}: ${printable(errorMessage(error))}\n`)
     }
   const file = path.join(directory, fleetFileName)
+  const nearest = ancestorsOf(directory)
+    .map(one => path.join(one, fleetFileName))
+    .find(one => fs.existsSync(one))
+  if (request.directory === undefined && nearest !== undefined && nearest !== file)
+    throw new MusterError('DEPLOY_FILES', `this directory belongs to the fleet of ${nearest}`, {
+      hint: 'run the command there; to start another fleet here, add -dir=.',
+    })
   if (fs.existsSync(file)) io.out(`${fleetFileName} exists, and is unchanged.\n`)
   else {
     const state = await readMirrorState(client).catch(orWarn(`${fleetFileName} gets no cluster_id`))

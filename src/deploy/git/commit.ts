@@ -24,6 +24,8 @@ export interface OpenCommit {
   /** Whether it was named by its ID or a tag, which do not move. Only then may it undo a deployment. */
   readonly isFixed: boolean
   readonly layout: Layout
+  /** Resolves with the fleet in another commit, or undefined if that commit has no usable one. */
+  readonly layoutIn: (commit: string) => Promise<Layout | undefined>
   /** Resolves with the files that a host gets from another commit, or undefined if that commit has no usable ones. */
   readonly filesIn: (commit: string, host: string) => Promise<HostFiles | undefined>
 }
@@ -46,7 +48,7 @@ export async function withCommit<Result>(
     const directory = request.directory === undefined ? await nearestFleet(trees, id, named, cwd) : named
     const layout = await Layout.read(trees.sourceOf(id), directory)
     if (layout === undefined) throw noFleet(id, directory)
-    return await work({ git, id, isFixed, layout, filesIn: filesOfBases(git, trees, layout) })
+    return await work({ git, id, isFixed, layout, ...otherCommits(git, trees, layout) })
   } finally {
     git.close()
   }
@@ -109,13 +111,13 @@ async function nearestFleet(trees: Trees, commit: string, prefix: string, cwd: s
 const isAgentDirectory = (directory: string): boolean => /(?:^|\/)(?:common|(?:hosts|roles)\/[^/]+)$/.test(directory)
 
 /** The nearest first, starting with the directory itself. */
-function ancestorsOf(directory: string, paths: typeof path = path): readonly string[] {
+export function ancestorsOf(directory: string, paths: typeof path = path): readonly string[] {
   const parent = paths.dirname(directory)
   return parent === directory ? [directory] : [directory, ...ancestorsOf(parent, paths)]
 }
 
 /** A fleet that has moved is where its cluster ID was in an earlier commit, or else further up. */
-function filesOfBases(git: Git, trees: Trees, { directory, file }: Layout): OpenCommit['filesIn'] {
+function otherCommits(git: Git, trees: Trees, { directory, file }: Layout): Pick<OpenCommit, 'layoutIn' | 'filesIn'> {
   const withClusterId = async (commit: string): Promise<Layout | undefined> => {
     if (file?.cluster_id === undefined) return undefined
     const names = (await git.run(['ls-tree', '-r', '-z', '--name-only', '--full-tree', commit])).split('\0')
@@ -132,15 +134,18 @@ function filesOfBases(git: Git, trees: Trees, { directory, file }: Layout): Open
     for (const one of ancestorsOf(directory, path.posix).slice(1)) layout ??= await Layout.read(source, one)
     return layout
   })
-  return async (commit, host) => {
-    try {
-      return await (await layoutOf(commit))?.filesOf(host)
-    } catch (error) {
-      // Nothing in a base may prevent the deployment of its fix.
-      if (error instanceof UnusableFiles) return undefined
-      throw error
-    }
+  return {
+    layoutIn: commit => layoutOf(commit).catch(unlessUnusable),
+    filesIn: (commit, host) =>
+      layoutOf(commit)
+        .then(layout => layout?.filesOf(host))
+        .catch(unlessUnusable),
   }
+}
+
+/** Nothing in a base may prevent the deployment of its fix. */
+function unlessUnusable(error: unknown): undefined {
+  if (!(error instanceof UnusableFiles)) throw error
 }
 
 const noFleet = (commit: string, directory: string): MusterError =>

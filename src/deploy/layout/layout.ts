@@ -91,10 +91,18 @@ export class Layout {
     return hosts.length === 0 ? ['*'] : hosts.sort(compareText)
   }
 
+  rolesOf(host: string): readonly string[] {
+    return this.#roles.filter(([, all]) => all.some(pattern => matchesHost(pattern, host))).map(([name]) => name)
+  }
+
+  /** The host names and patterns that `deploy.json5` lists for a role. */
+  patternsOf(role: string): readonly string[] {
+    return this.#roles.find(([name]) => name === role)?.[1] ?? []
+  }
+
   /** Resolves with the same trees for hosts with the same roles. @throws UnusableFiles */
   async filesOf(host: string): Promise<HostFiles> {
-    const roles = this.#roles.filter(([, patterns]) => patterns.some(pattern => matchesHost(pattern, host)))
-    const common = await this.#commonOf(roles.map(([name]) => name).join('/'))
+    const common = await this.#commonOf(this.rolesOf(host).join('/'))
     const directory = this.#spellings.get(host.toLowerCase())
     return { common, own: directory === undefined ? noFiles.own : await this.#ownOf(directory) }
   }

@@ -6,11 +6,13 @@ import { Machines, type Access } from '../copy/index.js'
 import type { OpenCommit } from '../git/commit.js'
 import { checkStage } from '../plan/losses.js'
 import { servicesAtRisk } from '../plan/lost-names.js'
+import type { Objection } from '../plan/objections.js'
 import { planDeployment, planRepair, remainingStages, type Plan, type PlanFacts } from '../plan/plan-deployment.js'
 import { assertSshNames } from '../plan/selection.js'
 import type { LiveServices, Passed } from '../plan/types.js'
 import type { Stages } from '../stages/batches.js'
 import { compareHosts, type ComparedHost } from './compare-hosts.js'
+import { toMisspelledHosts } from './misspelled-hosts.js'
 import type { Cluster, DeployDeps, Lock } from './ports.js'
 import { isTouched, type DeploymentRecord, type Outcome } from './record.js'
 import { copyStage, startAbsent, verifyStage, type StageDeps } from './stage.js'
@@ -34,6 +36,7 @@ const noServices: LiveServices = { instances: [], onlyPassing: false, servesCrit
 export class Rollout {
   readonly #deps: RolloutDeps
   readonly #facts: PlanFacts
+  readonly #misspelled: readonly Objection[]
   readonly #hosts: ReadonlyMap<string, ComparedHost>
 
   /** @param cluster undefined if it cannot be read */
@@ -53,11 +56,23 @@ export class Rollout {
     await deps.validate(survey)
     for (const warning of commit.layout.warnings(survey.known)) reporter.object(warning)
     for (const line of leftAloneLines(survey, deps)) reporter.note(line)
-    return new Rollout(await compareHosts(commit, survey, deps.checkout), survey, deps)
+    const compared = await compareHosts(commit, survey, deps.checkout)
+    const misspelled = await toMisspelledHosts(
+      commit,
+      compared.map(({ host }) => host),
+      survey.known,
+    )
+    return new Rollout(compared, survey, misspelled, deps)
   }
 
-  private constructor(compared: readonly ComparedHost[], { selection }: Survey, deps: RolloutDeps) {
+  private constructor(
+    compared: readonly ComparedHost[],
+    { selection }: Survey,
+    misspelled: readonly Objection[],
+    deps: RolloutDeps,
+  ) {
     const { commit, request, record } = deps
+    this.#misspelled = misspelled
     this.#deps = deps
     this.#hosts = new Map(compared.map(one => [one.host.name, one]))
     record.hosts = compared.map(({ host }) => host)
@@ -129,8 +144,9 @@ export class Rollout {
     return copyStage(this.#named(this.#facts.first), this.#stageDeps(undefined))
   }
 
-  #stopFor({ objections, drifted }: Plan): 'rejected' | 'drift' | undefined {
+  #stopFor({ objections: planned, drifted }: Plan): 'rejected' | 'drift' | undefined {
     const { record, reporter } = this.#deps
+    const objections = [...this.#misspelled, ...planned]
     for (const objection of objections) reporter.object(objection)
     if (objections.some(({ severity }) => severity === 'error')) return 'rejected'
     const consented = record.hosts.filter(

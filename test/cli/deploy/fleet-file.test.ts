@@ -52,6 +52,21 @@ t.test('a role, a directory or a pattern without a counterpart is reported', asy
   t.match(await deploy(['-dry-run']), { code: 0, err })
 })
 
+t.test('a misspelled name does not take a role from a host', async t => {
+  const withWeb = (...hosts: string[]) => ({ 'deploy.json5': { roles: { web: hosts } } })
+  const files = { ...withWeb('web-1', 'web-2', 'gone'), 'roles/web/a.json': {} }
+  const { workspace, deploy } = await start(t, files, { members, hasManifests: true })
+  t.match(await deploy([localCopy]), { code: 0 })
+  await workspace.commit(withWeb('web-1', 'wbe-2', 'gone'))
+  const err = /web-2 would lose the role web, whose new entry "wbe-2" matches no host/
+  t.match(await deploy([localCopy]), { code: 1, err })
+  t.equal(workspace.read('machines/web-2/common/a.json'), '{}')
+  await workspace.commit(withWeb('web-1', 'web-2', 'gone', 'future'))
+  t.match(await deploy([localCopy]), { code: 0 }, 'a machine may be listed before it joins')
+  await workspace.commit(withWeb('web-1', 'gone', 'future'))
+  t.match(await deploy([localCopy]), { code: 0 }, 'old entries do not prevent a removal')
+})
+
 t.test('fleets share a repository, and each belongs to its cluster', async t => {
   const files = {
     ...below('infra/prod', { 'deploy.json5': { cluster_id: 'one' }, 'common/web.json': '-> ../../shared/web.json' }),
@@ -92,6 +107,10 @@ t.test('-init writes a fleet that can be deployed, and changes nothing when it i
   t.match(await deploy(['-init']), { code: 0, out: /is unchanged/ })
   t.equal(workspace.read('repo/deploy.json5'), written)
   await workspace.commit({})
+  t.match(await deploy(['-init'], { clone: 'repo/common' }), {
+    code: 1,
+    err: /belongs to the fleet of .*repo.deploy\.json5/,
+  })
   t.match(await deploy([`${localCopy} && test "$MUSTER_USER" = ops`]), { code: 0, err: /^$/ })
 })
 
