@@ -68,7 +68,8 @@ export const command: CliCommand = {
     const format = flagValue(flags, 'config-format')
     if (format !== undefined && format !== 'json' && format !== 'hcl')
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
-    const { configurations, diagnostics, isAcceptable, stdin } = flags.positional.some(isFleetDirectory)
+    const isFleet = flags.positional.some(isFleetDirectory)
+    const { configurations, diagnostics, isAcceptable, stdin } = isFleet
       ? await validateFleets(flags, io)
       : await validateConfigurations(flags, io, format)
     const files = [...new Set(configurations.flatMap(({ validation }) => validation.files))]
@@ -84,7 +85,8 @@ export const command: CliCommand = {
     }
     if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet')) {
       io.out(configurations.map(one => validLine(one, painter(io.color))).join(''))
-      for (const note of portNotes(configurations)) io.out(`note: ${note}\n`)
+      // The machines of a fleet have their key and their ACLs outside the repository.
+      for (const note of isFleet ? [] : portNotes(configurations)) io.out(`note: ${note}\n`)
     }
     return valid ? 0 : 1
   },
