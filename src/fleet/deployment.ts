@@ -26,6 +26,11 @@ interface ReportedProblem {
   readonly mayBeEarlier: boolean
 }
 
+const unfinishedCopy = {
+  Code: 'copy-unfinished',
+  Message: 'a copy has not ended, so the agent may run files of a later revision; if no deployment runs, deploy again',
+}
+
 /** Compares the deployment reports of the selected agents with what a query requires. */
 export class DeploymentComparison {
   readonly #facts: FleetFacts
@@ -69,7 +74,11 @@ export class DeploymentComparison {
     const { revisions, pending, own, revisionAge = Infinity, templateLag } = report.deployment
     const { revision, isSettled } = this.#query
     for (const one of revisions) if (one.running !== '') this.#running.push({ ...one, node })
-    if (revision === undefined && !isSettled) return
+    if (revision === undefined && !isSettled) {
+      if (revisions.some(({ running, onDisk }) => running !== '' && onDisk === ''))
+        this.#unverified.add(unfinishedCopy, node)
+      return
+    }
     const [step] = pending.map(code => texts.get(code) ?? code)
     const difference = revisionDifference(revisions, revision)
     if (difference !== undefined) {

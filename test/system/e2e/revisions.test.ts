@@ -167,6 +167,7 @@ t.test('a revision is not blamed for a dead service that returns, but for a fail
 
   deploy(agent, '')
   await untilFailing(agent, 'bbb', /REVISION is missing, empty or invalid/)
+  t.match(await commandLine(['status'], { port: agent.http }), { out: /Unverified .*\n.*n1 +a copy has not ended/ })
   await stop('web')
   await agent.stop()
   deploy(agent, 'ccc', { 'main.json': main })
