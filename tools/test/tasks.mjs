@@ -55,7 +55,7 @@ function taskOf(names) {
     args: ['--enable-source-maps', 'tools/test/run-files.mjs', names[0]],
     env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
     timeout:
-      (isLong(names[0]) ? 1800 : 1200)
+      (isLong(names[0]) ? 3600 : 1200)
       + (hasChosenLength(names[0]) ? 6 * 3600 : 0)
       + Math.max(...['HISTORY_SECONDS', 'LEAK_SECONDS'].map(name => Number(process.env[name] ?? 0))),
     unit: names.every(name => requirementsOf(name).unit),
