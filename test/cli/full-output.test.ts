@@ -6,7 +6,7 @@ import { program } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-t.test('a command fails, and says why, if its output does not fit into a file', async t => {
+t.test('a command fails with a message if its output does not fit into a file', async t => {
   const file = path.join(temporaryDirectory(t), 'out')
   const schema = (target: string, limit: string) =>
     run('sh', ['-c', 'exec "$@" > "$0"', target, 'prlimit', `--fsize=${limit}`, process.execPath, program, 'schema'])

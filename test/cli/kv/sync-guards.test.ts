@@ -15,7 +15,7 @@ void t.test('kv sync writes nothing if the token cannot read a key that seems ab
   t.notMatch(requests.join('\n'), /^(?:PUT|DELETE)/m)
 })
 
-void t.test('an interrupted kv sync says which keys it has written', async t => {
+void t.test('an interrupted kv sync reports which keys it has written', async t => {
   const cwd = temporaryDirectory(t)
   writeFiles(cwd, Object.fromEntries(Array.from({ length: 130 }, (_, i) => [`values/k${100 + i}`, '1'])))
   const interrupted = new AbortController()
