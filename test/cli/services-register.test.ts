@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
@@ -71,6 +74,22 @@ t.test('an interrupted services register or deregister prints all that it has ch
     t.strictSame([code, err], [1, 'Error: interrupted; only the services above were changed\n'])
     t.strictSame([out.match(/service: /g)?.length, requests.filter(one => one.startsWith('PUT')).length], [32, 32])
   }
+})
+
+t.test('an interruption ends services register although the agent does not respond', async t => {
+  const interrupted = new AbortController()
+  const server = http.createServer(() => {
+    interrupted.abort()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close())
+  const { port } = server.address() as AddressInfo
+  const args = ['services', 'register', '-name=a', '-token=t']
+  t.match(await commandLine(args, { port, interrupted: interrupted.signal }), {
+    code: 1,
+    out: /^$/,
+    err: /may have taken effect/,
+  })
 })
 
 t.test('services deregister names each service of its files that the agent does not know', async t => {

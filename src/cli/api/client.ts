@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type http from 'node:http'
 import { Readable } from 'node:stream'
 import { jsonOf, unexpected, successful } from '../../api-client/response.js'
@@ -35,6 +36,8 @@ export class ApiClient implements AgentClient {
   readonly #secureAgent = new KeepAliveAgent()
   readonly #savedTokens: SavedTokens | undefined
   #prefersSavedToken = false
+  /** For the requests that have no signal of their own. */
+  #signal: AbortSignal | undefined
 
   constructor(settings: ClientSettings, reportHint: (hint: string) => void, savedTokens?: SavedTokens) {
     this.#savedTokens = savedTokens
@@ -56,6 +59,15 @@ export class ApiClient implements AgentClient {
 
   withToken(token: string): ApiClient {
     return new ApiClient({ ...this.#settings, token, usesLocalCredential: false }, this.#reportHint)
+  }
+
+  /** Once `interrupted` aborts, requests get a second for their responses, so that the command knows their effect. */
+  giveUpAfter(interrupted: AbortSignal): void {
+    const late = new AbortController()
+    interrupted.addEventListener('abort', () => setTimeout(late.abort.bind(late), 1000).unref())
+    // Each request in flight listens to it.
+    setMaxListeners(0, late.signal)
+    this.#signal = late.signal
   }
 
   /** Returns a client that ignores the user's tokens. */
@@ -206,7 +218,7 @@ export class ApiClient implements AgentClient {
   }
 
   async #dial(method: string, path: string, dialOptions: DialOptions): Promise<http.IncomingMessage> {
-    const { body, signal, local, saved } = dialOptions
+    const { body, signal = this.#signal, local, saved } = dialOptions
     const { auth } = this.#settings
     const { token } = saved ?? this.#settings
     const { target } = local ?? saved ?? this.#settings
@@ -259,6 +271,8 @@ export class ApiClient implements AgentClient {
   }
 
   #unreachable(thrown: unknown): MusterError {
+    if (this.#signal?.aborted === true)
+      return new MusterError('CLI_INTERRUPTED', 'interrupted; requests without a response may have taken effect')
     const error = thrown instanceof Error ? thrown : new Error(String(thrown))
     const { target, tls } = this.#settings
     const { endpoint } = this

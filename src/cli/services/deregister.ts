@@ -81,6 +81,7 @@ export const command: CliCommand = {
     if (id !== '' && flags.positional.length > 0) throw new MusterError('USAGE', 'Cannot specify both -id and files')
     const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
     const client = await ApiClient.connect(flags, io)
+    client.giveUpAfter(io.interrupted)
     const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
     const localIds = new Set(Object.keys(services).map(localId => localId.toWellFormed()))
     const node = flagValue(flags, 'node')

@@ -36,6 +36,7 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
     const bodies = flags.positional.length > 0 ? await fromFiles(flags, io) : [fromFlags(name, flags)]
     const client = await ApiClient.connect(flags, io)
+    client.giveUpAfter(io.interrupted)
     await sendConcurrently(
       bodies,
       io.interrupted,
