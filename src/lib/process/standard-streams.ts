@@ -1,4 +1,5 @@
 import { fstatSync, write, writeFileSync } from 'node:fs'
+import { unlessThrows } from '../errors.js'
 import { osName } from '../platform/index.js'
 
 type StreamName = 'stdout' | 'stderr'
@@ -41,9 +42,12 @@ let queue: OutputQueue | undefined
 export function writeStandard(name: StreamName, data: string | Uint8Array): void {
   const stream = process[name]
   if (queue !== undefined) queue.add(stream.fd, Buffer.from(data))
-  else if (fstatSync(stream.fd).isFile()) writeWhole(stream, data)
+  else if (isFile(stream.fd)) writeWhole(stream, data)
   else stream.write(data)
 }
+
+/** Under Wine, `fstat` fails for a pipe. */
+const isFile = (descriptor: number): boolean => unlessThrows(() => fstatSync(descriptor).isFile()) === true
 
 /** For a file, Node's stream ignores a short write, which is the only sign that the disk has just become full. */
 function writeWhole(stream: (typeof process)[StreamName], data: string | Uint8Array): void {
