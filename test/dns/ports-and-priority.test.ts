@@ -104,3 +104,9 @@ void t.test("SRV records carry the instance's priority, and truncation drops the
   }
   t.equal((await dns.query('spare.web.service.consul')).answers.length, 3, 'priority applies among tagged instances')
 })
+
+void t.test('a stored instance whose port does not fit an SRV record has only its address', async t => {
+  const dns = await startDns(t, { entries: [web(1, { port: 65535 }), web(2, { port: 99999 }), web(3, { port: -1 })] })
+  t.equal(data(await dns.query({ name: 'web.service.consul', type: 'SRV' })), '1 1 65535 n1')
+  t.equal(data(await dns.query({ name: 'web.service.consul', type: 'A' })), '10.0.0.1, 10.0.0.2, 10.0.0.3')
+})

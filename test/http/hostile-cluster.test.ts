@@ -36,6 +36,13 @@ const invalidRequests: readonly (readonly [
   status: number,
   text?: string | RegExp,
 ])[] = [
+  [
+    'PUT',
+    '/v1/catalog/register',
+    { Node: 'x', Address: '192.0.2.1', Service: { Service: 's', Port: 99999 } },
+    400,
+    /port is 99999; 0 to 65535 are allowed/,
+  ],
   ['PUT', '/v1/coordinate/update', undefined, 400, /EOF/],
   ['PUT', '/v1/coordinate/update', '{', 400, /^Request decode failed: /],
   ['PUT', '/v1/coordinate/update', 'null', 400],

@@ -21,6 +21,7 @@ import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, isWildcard, serviceId } from './build-service.js'
 import { ProblemCollector, type DefinitionLimits } from './problem.js'
 import { tagsProblem } from '../../model/catalog/entry-limits.js'
+import { servicePortError } from '../../model/catalog/ports.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
 import { optionFields, serviceFields, type Weights } from '../../model/catalog/service-fields.js'
@@ -116,6 +117,7 @@ export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = 
   const written = checksOf(decoded)
   const invalid =
     tagsProblem(possibleTags(decoded), written.length)
+    ?? servicePortError(port, decoded.tagged_addresses)
     ?? serviceOptionsError(optionFields.fromConfig(decoded), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)

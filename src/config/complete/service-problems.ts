@@ -6,7 +6,7 @@ import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { ProblemCollector } from './problem.js'
 import { tagsProblem } from '../../model/catalog/entry-limits.js'
-import { portsProblem } from '../../model/catalog/ports.js'
+import { portRangeError, portsProblem } from '../../model/catalog/ports.js'
 import { possibleTags } from './tag-checks.js'
 import { optionFields } from '../../model/catalog/service-fields.js'
 
@@ -111,7 +111,8 @@ export function validateReachable(
 }
 
 function validatePort(port: number, path: readonly string[], problems: ProblemCollector): void {
-  if (port < 0 || port > 65535) problems.error(path, 'out-of-range', `port is ${port}; 0 to 65535 are allowed`)
+  const error = portRangeError(port)
+  if (error !== undefined) problems.error(path, 'out-of-range', error)
 }
 
 function validatePorts(

@@ -1,5 +1,6 @@
 import { sameName } from '../../lib/text/same-name.js'
 import type { Instance, ResolvedQuery } from '../../catalog/index.js'
+import { portRangeError } from '../../model/catalog/ports.js'
 import { isOutOfService } from '../../model/catalog/serve-critical.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
 import { answerSet, noData, noSuchName, type InstanceEndpoint, type ZoneQuestion } from '../cache/answer-sets.js'
@@ -232,8 +233,9 @@ const isQueriedName = (address: { ip: Uint8Array } | { host: string }, question:
 function srvUnit(shared: AnswerContext, instance: Instance): RecordUnit | undefined {
   const { context, question, ttl, wan } = shared
   const target = srvTarget(shared, instance)
-  if (target === undefined) return undefined
   const port = servicePort(instance, wan, shared.port)
+  // Data that comes from Consul, or that an earlier release has stored, can have any number as a port.
+  if (target === undefined || portRangeError(port) !== undefined) return undefined
   const priority = priorityOf(instance)
   const weight = weightOf(instance)
   const answer: DnsRecord = { type: 'SRV', name: question.name, ttl, priority, weight, port, target: target.name }

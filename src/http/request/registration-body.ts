@@ -11,6 +11,7 @@ import { DecodeError } from '../../lib/json/decode-error.js'
 import { checkFields, storedCheckFields } from '../../model/catalog/check-fields.js'
 import { localityDescription } from '../../model/catalog/locality.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
+import { servicePortError } from '../../model/catalog/ports.js'
 import { serviceFields, serviceWithDefaults } from '../../model/catalog/service-fields.js'
 import { readerOf, readersOf } from './field-readers.js'
 
@@ -138,11 +139,14 @@ const deregistration = struct({
 export function readRegistration(body: Buffer): RegisterRequest {
   const input = decodeBody(body, registration)
   const checks = [...(input.Check === undefined ? [] : [input.Check]), ...(input.Checks ?? [])].map(registerCheck)
+  const registered = input.Service && registerService(input.Service)
+  const badPort = servicePortError(registered?.port, registered?.taggedAddresses)
+  if (badPort !== undefined) throw decodeFailed(badPort)
   return {
     ...nodeFields.fromApi({ ...input, Meta: input.NodeMeta ?? input.Meta }),
     skipNodeUpdate: input.SkipNodeUpdate ?? false,
     checks,
-    ...(input.Service !== undefined && { service: registerService(input.Service) }),
+    ...(registered !== undefined && { service: registered }),
   }
 }
 

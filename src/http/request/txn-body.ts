@@ -16,6 +16,7 @@ import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { integer, map, string, type Decoded, type Decoder } from '../../lib/json/decoders.js'
 import { DecodeError } from '../../lib/json/decode-error.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
+import { servicePortError } from '../../model/catalog/ports.js'
 
 /**
  * Parses a JSON body without rounding integers, for {@link uint64}.
@@ -117,7 +118,11 @@ function operation(body: OperationBody, position: number): TxnOp {
   if (node !== undefined) return nodeOperation(node)
   if (onService !== undefined) {
     const { Verb: verb = '', Node: on = '', Service: entry = {} } = onService
-    return { kind: 'service', verb, node: on, service: registerService(entry), index: entry.ModifyIndex ?? 0 }
+    const given = registerService(entry)
+    // The other verbs must still reach a stored service that has such a port.
+    const badPort = verb === 'set' || verb === 'cas' ? servicePortError(given.port, given.taggedAddresses) : undefined
+    if (badPort !== undefined) throw parseError(`operation ${position}: ${badPort}`)
+    return { kind: 'service', verb, node: on, service: given, index: entry.ModifyIndex ?? 0 }
   }
   if (input === undefined) throw parseError(`operation ${position} has none of KV, Node, Service and Check`)
   const { Verb: verb = '', Check: entry = {} } = input

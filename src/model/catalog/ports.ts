@@ -19,6 +19,22 @@ export interface PortsProblem {
   readonly hint: string
 }
 
+/** Describes why a number cannot be the port of a service, if it cannot. 0 means that the service has no port. */
+export const portRangeError = (port: number): string | undefined =>
+  port < 0 || port > 65535 ? `port is ${port}; 0 to 65535 are allowed` : undefined
+
+/** Like {@link portRangeError}, for a service's port and the ports of its tagged addresses. */
+export function servicePortError(
+  port: number | undefined,
+  tagged: Readonly<Record<string, { readonly port?: number }>> | null | undefined,
+): string | undefined {
+  for (const [name, address] of Object.entries(tagged ?? {})) {
+    const error = portRangeError(address.port ?? 0)
+    if (error !== undefined) return `in the tagged address ${JSON.stringify(name)}, ${error}`
+  }
+  return portRangeError(port ?? 0)
+}
+
 export const defaultPort = (ports: readonly NamedPort[] = []): number | undefined =>
   ports.find(one => one.default)?.port
 

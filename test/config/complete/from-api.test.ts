@@ -129,7 +129,7 @@ t.test('a service registration treats null and empty fields as omitted, and reta
     serviceFromApi({ Name: 'a', Check: { Name: '', TTL: 0, Header: {}, TLSSkipVerify: false } }, limits).checks,
     [],
   )
-  t.equal(serviceFromApi({ Name: 'a', Port: 100_000 }, limits).port, 100_000, 'ports are not range-checked here')
+  t.equal(serviceFromApi({ Name: 'a', Port: 65_535 }, limits).port, 65_535)
 })
 
 t.test('in a service registration, Check precedes Checks, and default check IDs are numbered in order', async t => {
@@ -199,6 +199,12 @@ t.test('an invalid service registration is rejected with status 400 and a messag
     [{ Name: '' }, 'Missing service name'],
     [{ Name: 'a', Address: '0.0.0.0' }, 'Invalid service address'],
     [{ Name: 'a', Address: '::' }, 'Invalid service address'],
+    [{ Name: 'a', Port: 65536 }, 'Invalid service: port is 65536; 0 to 65535 are allowed'],
+    [{ Name: 'a', Port: -1 }, 'Invalid service: port is -1; 0 to 65535 are allowed'],
+    [
+      { Name: 'a', TaggedAddresses: { wan: { Address: '192.0.2.1', Port: 99999 } } },
+      'Invalid service: in the tagged address "wan", port is 99999; 0 to 65535 are allowed',
+    ],
     [{ Name: 'a', Weights: { Passing: -1, Warning: 1 } }, 'Invalid Weights: Passing must be greater than 0'],
     [{ Name: 'a', Weights: { Warning: 1 } }, 'Invalid Weights: Passing must be greater than 0'],
     [{ Name: 'a', Weights: { Passing: 1, Warning: -1 } }, 'Invalid Weights: Warning must be greater or equal than 0'],

@@ -39,6 +39,11 @@ void t.test('a transaction with an invalid operation list is rejected', async t 
       400,
       'Failed to parse body: operation 0 has both KV and Check, one kind is allowed',
     ],
+    ...['set', 'cas'].map((Verb): [string, number, string] => [
+      JSON.stringify([{ Service: { Verb, Node: 'n', Service: { Service: 's', Port: -1 } } }]),
+      400,
+      'Failed to parse body: operation 0: port is -1; 0 to 65535 are allowed',
+    ]),
     ['[{"KV":{"Verbs":"set"}}]', 400, 'Failed to parse body: json: unknown field "Verbs"'],
     [
       '[{"KV":{"Verb":"set","Key":"k","Value":"!!!"}}]',
