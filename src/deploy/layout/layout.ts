@@ -16,6 +16,10 @@ import { noFiles, treeOf, type HostFiles, type Tree } from './host-files.js'
 export const matchesHost = (pattern: string, host: string): boolean =>
   matchesWildcard(pattern.toLowerCase(), host.toLowerCase())
 
+/** False if the machines are unknown. */
+export const matchesNone = (pattern: string, machines: readonly string[] | undefined): boolean =>
+  machines?.some(host => matchesHost(pattern, host)) === false
+
 const misspellings: ReadonlyMap<string, string> = new Map([
   ['deploy.json', fleetFileName],
   ['role', 'roles'],
@@ -122,7 +126,7 @@ export class Layout {
     const unused = roleDirectories.filter(name => !names.includes(name))
     const empty = names.filter(name => !roleDirectories.includes(name))
     const unmatched = this.#roles.flatMap(([name, patterns]) =>
-      patterns.filter(one => machines?.some(host => matchesHost(one, host)) === false).map(one => [name, one] as const),
+      patterns.filter(one => matchesNone(one, machines)).map(one => [name, one] as const),
     )
     return [
       ...misnamed.map(name =>

@@ -2,7 +2,7 @@
 import { grouped } from '../../lib/data/grouped.js'
 import { fleetFileName } from '../../model/fleet-file.js'
 import type { OpenCommit } from '../git/commit.js'
-import { matchesHost } from '../layout/layout.js'
+import { matchesNone } from '../layout/layout.js'
 import { hostList, type Objection } from '../plan/objections.js'
 import type { Host } from '../plan/types.js'
 
@@ -16,13 +16,14 @@ export async function toMisspelledHosts(
   hosts: readonly Host[],
   machines: readonly string[] | undefined,
 ): Promise<readonly Objection[]> {
-  const isUnmatched = (pattern: string): boolean => machines?.some(one => matchesHost(pattern, one)) === false
   const losses = []
   for (const { name, base } of hosts) {
     const before = typeof base === 'object' && base.isContained ? await layoutIn(base.id) : undefined
     if (before === undefined) continue
     for (const role of before.rolesOf(name).filter(one => !layout.rolesOf(name).includes(one))) {
-      const added = layout.patternsOf(role).find(one => !before.patternsOf(role).includes(one) && isUnmatched(one))
+      const added = layout
+        .patternsOf(role)
+        .find(one => !before.patternsOf(role).includes(one) && matchesNone(one, machines))
       if (added !== undefined)
         losses.push({ name, reason: `the role ${role}, whose new entry "${added}" matches no host` })
     }
