@@ -68,7 +68,7 @@ void t.test('a second agent on the same data directory fails to start and change
   t.equal(second.code, 1)
   t.match(
     second.err,
-    `==> the store in ${agent.dataDir}/store is in use by process ${agent.child.pid ?? 0}\n    stop that agent`,
+    `==> the directory ${agent.dataDir}/store is in use by process ${agent.child.pid ?? 0}\n    stop that agent`,
   )
   t.strictSame(state(), before)
   t.equal((await agent.api('/v1/agent/services')).status, 200)

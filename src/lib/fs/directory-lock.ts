@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { MusterError, errorCode, unlessThrows } from '../errors.js'
 import { platform } from '../platform/index.js'
 import { tryStat } from './file-signature.js'
-import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from './lock-owner.js'
+import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses, type Owner } from './lock-owner.js'
 import { readSmallFile } from './small-files.js'
 
 /*
@@ -22,6 +22,11 @@ import { readSmallFile } from './small-files.js'
 
 /** The code of the error that says that another process holds the lock. */
 type LockedCode = 'DATA_DIR_LOCKED' | 'ETCD_LOCKED' | 'STORE_LOCKED'
+
+export const lockedError = (code: LockedCode, directory: string, { pid }: Owner): MusterError =>
+  new MusterError(code, `the directory ${directory} is in use by process ${pid}`, {
+    hint: `stop that agent (pid ${pid}) first, or give this one its own -data-dir`,
+  })
 
 /**
  * Takes the operating system's lock on a directory, and returns the function that releases it. Without /proc, an owner
@@ -63,9 +68,7 @@ export function lockWithOwnerFile(directory: string, code: LockedCode): Director
   const assertHolderDead = (text: string): void => {
     const holder = parseOwner(text)
     if (holder === undefined || (holder.inode ?? inode) !== inode || !isOwnerAlive(holder, systemProcesses)) return
-    throw new MusterError(code, `the directory ${directory} is in use by process ${holder.pid}`, {
-      hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
-    })
+    throw lockedError(code, directory, holder)
   }
   try {
     // On a disk that fails, the write below would hide that another agent runs.

@@ -22,7 +22,7 @@ import {
   revisionKey,
 } from './record.js'
 import { parseOwner } from '../../lib/fs/lock-owner.js'
-import { lockedError } from './locked-error.js'
+import { lockedError } from '../../lib/fs/directory-lock.js'
 import type { StoreEntry, LeaseId, Revision } from '../store.js'
 
 /**
@@ -208,7 +208,11 @@ export class LmdbEngine implements StorageEngine {
   #ownershipLost(): MusterError {
     const { handle, directory } = this.#deps
     const { database, owner } = handle
-    this.#failure = lockedError(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
+    this.#failure = lockedError(
+      'STORE_LOCKED',
+      directory,
+      parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner,
+    )
     return this.#failure
   }
 

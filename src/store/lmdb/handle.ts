@@ -6,7 +6,7 @@ import { isDiskError } from './errors.js'
 import { readOnlyError } from './file.js'
 import { format, formatKey, hasPreviousFormat, ownerKey, putOwner, revisionOf, type Database } from './format.js'
 import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../lib/fs/lock-owner.js'
-import { lockedError } from './locked-error.js'
+import { lockedError } from '../../lib/fs/directory-lock.js'
 
 export interface DatabaseHandleOptions {
   readonly directory: string
@@ -122,7 +122,7 @@ export class DatabaseHandle {
     const { directory, holdsLock } = this.#options
     const holder = parseOwner(this.#database.get(ownerKey)?.toString() ?? '')
     if (holdsLock || holder === undefined || holder.token === this.owner.token) return
-    if (isOwnerAlive(holder, systemProcesses)) throw lockedError(directory, holder)
+    if (isOwnerAlive(holder, systemProcesses)) throw lockedError('STORE_LOCKED', directory, holder)
   }
 }
 
