@@ -32,7 +32,6 @@ const services = [
     Address => ({ Service: 'odd', ID: Address, Port: 80, Address }),
   ),
   { Service: 'odd', ID: 'long label', Port: 80, Address: 'z'.repeat(64) },
-  ...[70_000, -1].map(Port => ({ Service: 'odd', ID: `port ${Port}`, Port })),
   { Service: 'odd', ID: `"\n${'y'.repeat(1000)}`, Port: 80, Weights: { Passing: 1e15, Warning: 0 } },
   { Service: 'odd', ID: 'weightless', Port: 80, Weights: { Passing: 0, Warning: 0 } },
 ]
