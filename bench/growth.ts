@@ -1,3 +1,10 @@
+// Checks that cost grows no faster than the data, and exits with 1 otherwise. It starts a server and a client agent
+// with ACLs and loads them twice, the second time with ten times as much: 10,000 nodes with one instance of the same
+// service each, 5,000 other services, 5,000 local instances, 10,000 keys, 1,000 each of policies, roles, sessions and
+// prepared queries, and 5,000 tokens that share a policy of 1,000 rules. `growth=100` uses a tenth of these sizes.
+//
+// It then requests every GET route (except streams and profilers) and every DNS type right after a change, so that no
+// cache serves it, and takes the lowest of four measurements of CPU time and JavaScript heap.
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { queryDns, type Question } from '../test/dns/support/dns-client.js'

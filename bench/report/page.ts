@@ -52,13 +52,7 @@ ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'C
 
 The same run also measured muster by itself: starts, reloads, checks, watches, large clusters and overload. Those rows have [their own page](../bench/results.md).
 
-${sizingSection(costs, sizes)}
-## Growth
-
-\`npm run bench -- growth\` checks that cost grows no faster than the data. It starts a server and a client agent with ACLs and loads them twice, the second time with ten times as much: 10,000 nodes with one instance of the same service each, 5,000 other services, 5,000 local instances, 10,000 keys, 1,000 each of policies, roles, sessions and prepared queries, and 5,000 tokens that share a policy of 1,000 rules. \`growth=100\` uses a tenth of these sizes.
-
-It then requests every GET route (except streams and profilers) and every DNS type right after a change, so that no cache serves it, and takes the lowest of four measurements of CPU time and JavaScript heap. It exits with 1 if a figure grows more than 15-fold. Costs below 2 ms or 0.5 MB are rounded up to those values.
-`
+${sizingSection(costs, sizes)}`
 }
 
 /** Returns bench/results.md. */

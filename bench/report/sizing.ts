@@ -66,7 +66,7 @@ Measured for one minute on the busiest of three servers, with its etcd, while th
 
 ${rows.map(cells => `| ${cells.join(' | ')} |`).join('\n')}
 
-The simulated agents share the machine with the servers, which limits their number. The restart of all servers is measured with half of them, because reconnecting takes much more CPU. On a machine that is too slow for their number, they stall for seconds during that restart, and some are marked as failed. A row that is marked as extrapolated extends the line through the smallest and the largest measured size. On a larger machine, run \`npm run bench -- scale=10000\`. Above 2,000 agents, first run \`sysctl net.ipv4.ip_local_port_range="10000 65535"\`, because all of them connect from one address.
+The simulated agents share the machine with the servers, which limits their number. The restart of all servers is measured with half of them, because reconnecting takes much more CPU. On a machine that is too slow for their number, they stall for seconds during that restart, and some are marked as failed. A row that is marked as extrapolated extends the line through the smallest and the largest measured size.
 
 Add the load of your applications. A blocking query that a program sends directly to a server takes ${short(costs.watchMegabytes * 1024)} KB, including its garbage, and ${short(costs.deliverySeconds * 1e6)} µs of CPU per change. A follower accepts ${short(costs.writeRate)} writes per second.
 `
