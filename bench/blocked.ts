@@ -4,11 +4,10 @@ import { withSingleServer } from './support/single-server.js'
 import { WaitingClients } from './support/waiting-clients.js'
 import { ms } from './support/wrk.js'
 
-const count = 10_000
 const rounds = 5
 
 /** Measures how fast one write wakes many blocking queries on one key, against a bare node:http server. */
-export async function run(): Promise<void> {
+export async function run(count = 10_000): Promise<void> {
   let ours: readonly number[] = []
   await withSingleServer({ 'limits.json': { limits: { http_max_conns_per_client: 2 * count } } }, async agent => {
     await agent.put('/v1/kv/key', 'v')
