@@ -83,3 +83,27 @@ t.test('a join tries every address of a host name, reports each failure, and sto
   )
   t.equal(one.formation.state.phase, 'waiting', 'without bootstrap_expect, no server bootstraps')
 })
+
+t.test('a server that is stopped while its etcd starts for a join retains its data, and resumes the join', async t => {
+  const servers = new TestServers(t)
+  const first = await (await servers.make({ expect: 1 })).start()
+  await servers.waitForCluster([first])
+  const second = await (await servers.make()).start()
+  const start = second.process.start.bind(second.process)
+  let stopping: Promise<void> | undefined
+  // The member has caught up, so the leader may promote it, but the stop arrives before the start has returned.
+  second.process.start = async how => {
+    await start(how)
+    stopping = second.stop()
+    await until('etcd stops', () => second.process.state !== 'running')
+    throw new Error('etcd was stopped')
+  }
+  await second.formation.join([first.address])
+  await until('the server stops', () => stopping !== undefined)
+  await stopping
+  t.ok(second.process.hasData)
+  await second.start()
+  await servers.waitForCluster([first, second])
+  await second.put('key', 'value')
+  t.equal(await first.get('key'), 'value')
+})

@@ -52,7 +52,9 @@ export async function joinRaft(
     try {
       await etcdProcess.start({ how: 'join', members: response.members })
     } catch (error) {
-      await stopAndDiscardData(context)
+      // After a shutdown, the leader may still promote this member. Without its data, a cluster of two would then
+      // never regain its quorum.
+      if (!signal.aborted) await stopAndDiscardData(context)
       throw error
     }
     return await becomeVoter(context)
