@@ -15,6 +15,8 @@ replicas) are accepted but have no effect. Requests that specify a namespace, a 
 
 **A URL** must be ASCII. muster rejects a raw letter such as \`é\` with 400, and gives its percent-encoded form.
 
+**A service's port** must be 0 to 65535, or the registration gets status 400. An imported instance with another port gets no SRV record.
+
 **\`dns_config.service_ttl\`** ignores the letter case of its keys. In Consul, a key with a capital letter never matches.
 
 **Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them. In the \`Definition\` of a catalog check, both ignore any unknown field, except that muster rejects its own \`Expect\` there.
